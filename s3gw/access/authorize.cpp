@@ -43,19 +43,23 @@ std::string_view why_denied(const Sender& sender, const Action& action, const Bu
                             bool restricted) {
   const Identity& who = sender.who;
   const bool no_acls = bucket.ownership == Ownership::kBucketOwnerEnforced;
-  if (restricted) return "the public access block keeps others out while the policy is public";
+  if (restricted)
+    return "the public access block restricts access while the bucket policy is public";
   if (who.anonymous && bucket.policy)
-    return "not signed, and no policy or ACL lets everybody do this";
-  if (who.anonymous && no_acls) return "not signed, and ACLs do not count in this bucket";
+    return "the request is not signed, and no policy or ACL allows anonymous access";
+  if (who.anonymous && no_acls)
+    return "the request is not signed, and ACLs are disabled for this bucket";
   if (who.anonymous && bucket.public_access.ignore_acls)
-    return "not signed, and the public access block ignores public ACLs";
-  if (who.anonymous) return "not signed, and no ACL lets everybody do this";
-  if (sender.bound) return "no policy of the user or of the bucket allows it";
-  if (bucket.policy) return "no policy, covey bucket allow or ACL lets the user do this";
-  if (action.acl_of == AclOf::kNobody) return "only the bucket's owner may do this";
-  if (bucket.grants.contains(who.user_id)) return "covey bucket allow grants the user less";
-  if (no_acls) return "no covey bucket allow, and ACLs do not count in this bucket";
-  return "no covey bucket allow, and no ACL, lets the user do this";
+    return "the request is not signed, and the public access block ignores public ACLs";
+  if (who.anonymous) return "the request is not signed, and no ACL allows anonymous access";
+  if (sender.bound) return "no user policy or bucket policy allows this action";
+  if (bucket.policy) return "no policy, ACL or `covey bucket allow` grant allows this action";
+  if (action.acl_of == AclOf::kNobody) return "only the bucket owner may perform this action";
+  if (bucket.grants.contains(who.user_id))
+    return "the user's `covey bucket allow` grant does not cover this action";
+  if (no_acls)
+    return "the user has no `covey bucket allow` grant, and ACLs are disabled for this bucket";
+  return "no ACL or `covey bucket allow` grant allows this action";
 }
 
 // The name under which policies know it.
@@ -71,9 +75,9 @@ Decision ask_own(const Asker& asker, const PolicyQuestion& question, bool& wants
     const Policy::Ruling ruling = policy.ask(question);
     wants_tags |= ruling.wants_tags;
     if (ruling.answer == Answer::kDeny)
-      return {Verdict::kDenied, "a policy of the user denies it", name, ruling.by};
+      return {Verdict::kDenied, "explicit deny in a user policy", name, ruling.by};
     if (ruling.answer == Answer::kAllow && !allowed.allowed())
-      allowed = {Verdict::kAllowed, "a policy of the user", name, ruling.by};
+      allowed = {Verdict::kAllowed, "a user policy", name, ruling.by};
   }
   return allowed;
 }
@@ -87,14 +91,15 @@ Decision within_limits(const Asker& asker, const PolicyQuestion& question, Decis
     const Policy::Ruling ruling = policy.ask(question);
     wants_tags |= ruling.wants_tags;
     if (ruling.answer == Answer::kDeny)
-      return {Verdict::kDenied, of_key ? "a policy denies it" : "a policy of the session denies it",
-              name, ruling.by};
+      return {Verdict::kDenied,
+              of_key ? "explicit deny in a policy" : "explicit deny in a session policy", name,
+              ruling.by};
     let |= ruling.answer == Answer::kAllow;
   }
-  if (wants_tags) return {Verdict::kByObject, "the object's tags decide"};
+  if (wants_tags) return {Verdict::kByObject, "access depends on the object's tags"};
   if (let) return allowed;
-  return {Verdict::kDenied,
-          of_key ? "the key's own policy does not allow it" : "no policy of the session allows it"};
+  return {Verdict::kDenied, of_key ? "the access key's policy does not allow this action"
+                                   : "no session policy allows this action"};
 }
 
 }  // namespace
@@ -120,7 +125,7 @@ std::string full_reason(const Decision& decision) {
   if (decision.policy.empty()) return text;
   if (decision.policy != kBucketPolicy) text.append(": ").append(decision.policy);
   const PolicyStatement* by = decision.statement;
-  if (!by) return text + " (it cannot be read, or asks for too much comparing)";
+  if (!by) return text + " (the policy is unreadable or too complex to evaluate)";
   text += ", statement " + std::to_string(by->number);
   if (!by->sid.empty()) text += " (" + by->sid + ")";
   return text;
@@ -176,19 +181,19 @@ static Heard hear_policies(const Asker& asker, const Question& what, const Bucke
   if (denied) heard.last = heard.own;
   // The owner can always change the policy of a bucket, even one that denies the owner everything.
   if (!denied && owner && what.action->open_to == OpenTo::kNobody)
-    heard.last = Decision{Verdict::kAllowed, "the sender owns the bucket"};
+    heard.last = Decision{Verdict::kAllowed, "the requester owns the bucket"};
   if (heard.last) return heard;
   if (bucket.policy) {
     const Policy::Ruling ruling = bucket.policy->ask(question);
     wants_tags |= ruling.wants_tags;
     if (ruling.answer == Answer::kDeny)
-      heard.last =
-          Decision{Verdict::kDenied, "the bucket's policy denies it", kBucketPolicy, ruling.by};
+      heard.last = Decision{Verdict::kDenied, "explicit deny in the bucket policy", kBucketPolicy,
+                            ruling.by};
     if (ruling.answer == Answer::kAllow)
       heard.theirs = {Verdict::kAllowed, kBucketPolicy, kBucketPolicy, ruling.by};
   }
   if (!heard.last && wants_tags)
-    heard.last = Decision{Verdict::kByObject, "the object's tags decide"};
+    heard.last = Decision{Verdict::kByObject, "access depends on the object's tags"};
   return heard;
 }
 
@@ -201,7 +206,7 @@ static Decision decide_given(const Sender& sender, const Question& what, const B
   if (!who.anonymous) {
     auto grant = bucket.grants.find(who.user_id);
     if (grant != bucket.grants.end() && covers(grant->second, action.grant))
-      return {Verdict::kAllowed, "covey bucket allow"};
+      return {Verdict::kAllowed, "a `covey bucket allow` grant"};
   }
   const bool restricted =
       !owns && bucket.public_access.restrict_buckets && bucket.policy && bucket.policy->is_public();
@@ -211,13 +216,13 @@ static Decision decide_given(const Sender& sender, const Question& what, const B
     case AclOf::kNobody: break;
     case AclOf::kBucket:
       if (acl_allows(bucket, bucket.acl, bucket.owner, sender, action.acl_right))
-        return {Verdict::kAllowed, "the bucket's ACL"};
+        return {Verdict::kAllowed, "the bucket ACL"};
       break;
     case AclOf::kObject:
-      if (!object) return {Verdict::kByObject, "the object's ACL decides"};
+      if (!object) return {Verdict::kByObject, "access depends on the object ACL"};
       if (acl_allows(bucket, load_acl(object->acl, object->owner), object->owner, sender,
                      action.acl_right))
-        return {Verdict::kAllowed, "the object's ACL"};
+        return {Verdict::kAllowed, "the object ACL"};
       break;
   }
   return {Verdict::kDenied, why_denied(sender, action, bucket, false)};
@@ -232,7 +237,7 @@ static Decision decide_unlimited(const Asker& asker, const Question& what,
   const Heard heard = hear_policies(asker, what, bucket, object, owns && !sender.bound);
   if (heard.last) return *heard.last;
   if (heard.own.allowed()) return heard.own;
-  if (owns && !sender.bound) return {Verdict::kAllowed, "the sender owns the bucket"};
+  if (owns && !sender.bound) return {Verdict::kAllowed, "the requester owns the bucket"};
   if (what.made && action.acl_of == AclOf::kObject && !sender.bound)
     return {Verdict::kAllowed, "the creator of an object may set its ACL"};
   const Decision given = decide_given(sender, what, bucket, object, heard.theirs);
@@ -275,7 +280,7 @@ Decision decide_service(const Asker& asker, std::string_view action, std::string
   const Decision own = ask_own(asker, question, wants_tags);
   if (own.allowed()) return within_limits(asker, question, own);
   if (!own.reason.empty()) return own;
-  return {Verdict::kDenied, "no policy of the user allows it"};
+  return {Verdict::kDenied, "no user policy allows this action"};
 }
 
 Decision decide_granted(const Asker& asker, std::string_view action, std::string_view resource) {
@@ -285,7 +290,8 @@ Decision decide_granted(const Asker& asker, std::string_view action, std::string
   bool wants_tags = false;
   const Decision own = ask_own(asker, question, wants_tags);
   if (!own.allowed() && !own.reason.empty()) return own;
-  return within_limits(asker, question, {Verdict::kAllowed, "an operator has granted it"});
+  return within_limits(asker, question,
+                       {Verdict::kAllowed, "an administrator has granted this permission"});
 }
 
 Decision decide_alone(const Asker& asker, const Action& action, std::string_view bucket) {
@@ -298,10 +304,10 @@ Decision decide_alone(const Asker& asker, const Action& action, std::string_view
   const Decision own = ask_own(asker, question, wants_tags);
   if (own.allowed()) return within_limits(asker, question, own);
   if (!own.reason.empty()) return own;
-  if (is_bound(asker)) return {Verdict::kDenied, "no policy of the user allows it"};
+  if (is_bound(asker)) return {Verdict::kDenied, "no user policy allows this action"};
   return within_limits(
       asker, question,
-      {Verdict::kAllowed, "every user may do this, unless a policy limits the user"});
+      {Verdict::kAllowed, "all users may perform this action unless a policy restricts them"});
 }
 
 }  // namespace covey

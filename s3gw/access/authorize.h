@@ -54,10 +54,10 @@ struct ObjectFacts {
 inline constexpr std::string_view kUnsigned = "the request is not signed";
 // The reason for denying an action that the bucket's policy, an ACL or `covey bucket allow` grants.
 inline constexpr std::string_view kOwnersAlone =
-    "Only the bucket's owner may do this, or a user whose own policy allows it.";
+    "Only the bucket owner, or a user whose own policy allows it, may perform this action.";
 
 // Decision::policy of the bucket's policy.
-inline constexpr std::string_view kBucketPolicy = "the bucket's policy";
+inline constexpr std::string_view kBucketPolicy = "the bucket policy";
 
 struct Decision {
   enum class Verdict : uint8_t {

@@ -31,14 +31,13 @@ struct Voices {
     using enum Policy::Ruling::Answer;
     wants_tags |= ruling.wants_tags;
     if (ruling.answer == kDeny && !denies)
-      denies = {Decision::Verdict::kDenied, "a policy denies it", name, ruling.by};
+      denies = {Decision::Verdict::kDenied, "explicit deny in a policy", name, ruling.by};
     if (ruling.answer == kAllow && !allows)
       allows = {Decision::Verdict::kAllowed, whose, name, ruling.by};
   }
   void hear(const PolicySet* policies, const PolicyQuestion& question) {
     if (!policies) return;
-    for (const auto& [name, policy] : *policies)
-      hear("a policy of the user", name, policy.ask(question));
+    for (const auto& [name, policy] : *policies) hear("a user policy", name, policy.ask(question));
   }
 };
 
@@ -54,7 +53,7 @@ void hear_bucket(const Asker& asker, const Action& action, PolicyQuestion questi
   }
   const auto grant = bucket.grants.find(asker.who.user_id);
   if (!voices.allows && grant != bucket.grants.end() && covers(grant->second, action.grant))
-    voices.allows = {Decision::Verdict::kAllowed, "covey bucket allow"};
+    voices.allows = {Decision::Verdict::kAllowed, "a `covey bucket allow` grant"};
 }
 
 // `bucket`: null if there is none yet. `denials_only`: nothing has to allow it.
@@ -66,13 +65,13 @@ Decision ask_as_minio(const Asker& asker, const Action& action, const PolicyQues
   limits.hear(asker.limits.get(), question);
   if (own.denies || limits.denies) return own.denies ? *own.denies : *limits.denies;
   if (own.wants_tags || limits.wants_tags)
-    return {Decision::Verdict::kByObject, "the object's tags decide"};
-  if (denials_only) return {Decision::Verdict::kAllowed, "no policy denies it"};
+    return {Decision::Verdict::kByObject, "access depends on the object's tags"};
+  if (denials_only) return {Decision::Verdict::kAllowed, "no policy denies this action"};
   if (!own.allows)
     return {Decision::Verdict::kDenied,
-            "the key came from MinIO, and no policy of its user allows it"};
+            "the access key was imported from MinIO, and no user policy allows this action"};
   if (asker.limits && !limits.allows)
-    return {Decision::Verdict::kDenied, "the key's own policy does not allow it"};
+    return {Decision::Verdict::kDenied, "the access key's policy does not allow this action"};
   return *own.allows;
 }
 
@@ -88,7 +87,8 @@ bool has_minio_rules(const Identity& who, const BucketState& bucket) {
 
 Decision decide_as_minio(const Asker& asker, const Question& what, const BucketState& bucket,
                          const ObjectFacts* object) {
-  if (what.only_at_aws) return {Decision::Verdict::kAllowed, "MinIO asks no right for this"};
+  if (what.only_at_aws)
+    return {Decision::Verdict::kAllowed, "MinIO requires no permission for this action"};
   const Action& action = *what.action;
   std::string_view name = action.name;
   for (const auto& [ours, theirs] : kMinioAsks)

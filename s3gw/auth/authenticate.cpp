@@ -123,7 +123,8 @@ Status check_signed_headers(const HttpRequest& request, const Claim& claim) {
   std::ranges::sort(covered);
   // Else one long header, named a thousand times, would make a canonical request of any size.
   if (std::ranges::adjacent_find(covered) != covered.end() || covered.size() > kHttpHeadersMax) {
-    return s3_error(malformed_code(claim), "SignedHeaders must name each signed header once");
+    return s3_error(malformed_code(claim),
+                    "SignedHeaders must list each signed header exactly once");
   }
   if (!std::ranges::binary_search(covered, std::string_view("host")))
     return s3_error(S3Code::kAccessDenied, "The host header must be signed");
@@ -182,7 +183,7 @@ Result<Claim> header_claim(const HttpRequest& request, std::string_view authoriz
   for (const std::string_view field : split(rest, ',')) {
     const std::string_view text = trim(field);
     size_t equals = text.find('=');
-    if (equals == std::string::npos) return malformed("a component has no '='");
+    if (equals == std::string::npos) return malformed("a component is missing '='.");
     const std::string_view name = text.substr(0, equals), value = text.substr(equals + 1);
     if (name == "Credential") {
       auto credential = sigv4::parse_credential(value);
@@ -286,7 +287,7 @@ Status read_payload_mode(std::string_view given, Authenticated& out) {
     std::transform(out.payload_sha256.begin(), out.payload_sha256.end(), out.payload_sha256.begin(),
                    [](char c) { return c >= 'A' && c <= 'F' ? static_cast<char>(c + 32) : c; });
   } else if (given.compare(0, 10, "STREAMING-") == 0) {
-    return s3_error(S3Code::kNotImplemented, "this payload signing is not supported");
+    return s3_error(S3Code::kNotImplemented, "This payload signing method is not supported.");
   } else {
     return s3_error(
         S3Code::kInvalidArgument,

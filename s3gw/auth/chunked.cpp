@@ -22,7 +22,7 @@ tl::unexpected<Error> bad(std::string what) {
 
 Status AwsChunkedDecoder::feed(std::string_view in, std::string& out, std::vector<ChunkEnd>& ends) {
   while (!in.empty()) {
-    if (state_ == State::kDone) return bad("bytes after the last chunk");
+    if (state_ == State::kDone) return bad("unexpected data after the last chunk");
     if (state_ == State::kData) {
       size_t take = static_cast<size_t>(std::min<uint64_t>(left_, in.size()));
       out.append(in.substr(0, take));
@@ -62,7 +62,7 @@ Status AwsChunkedDecoder::line(std::string_view text, std::string& out,
                                std::vector<ChunkEnd>& ends) {
   if (state_ == State::kSize) return size_line(text, out, ends);
   if (state_ == State::kTrailer) return trailer_line(text);
-  if (!text.empty()) return bad("a chunk is longer than it says");
+  if (!text.empty()) return bad("a chunk is longer than its declared size");
   state_ = State::kSize;
   return {};
 }
@@ -73,7 +73,7 @@ Status AwsChunkedDecoder::size_line(std::string_view text, std::string& out,
   std::string_view size = text.substr(0, digits);
   std::string_view extension =
       digits == std::string_view::npos ? std::string_view() : text.substr(digits);
-  if (size.empty() || size.size() > 15) return bad("a chunk has no size");
+  if (size.empty() || size.size() > 15) return bad("missing or invalid chunk size");
   left_ = 0;
   for (char c : size)
     left_ = left_ * 16 + static_cast<uint64_t>(c <= '9' ? c - '0' : (c | 0x20) - 'a' + 10);
@@ -81,10 +81,10 @@ Status AwsChunkedDecoder::size_line(std::string_view text, std::string& out,
   if (signatures_) {
     bool good = extension.size() == kSignature.size() + 64 &&
                 extension.compare(0, kSignature.size(), kSignature) == 0;
-    if (!good) return bad("a chunk has no signature");
+    if (!good) return bad("missing or invalid chunk signature");
     signature_ = std::string(extension.substr(kSignature.size()));
   } else if (!extension.empty() && extension[0] != ';') {
-    return bad("a chunk's size is followed by something else");
+    return bad("unexpected characters after a chunk size");
   }
   if (left_ > 0) {
     state_ = State::kData;
@@ -103,7 +103,8 @@ Status AwsChunkedDecoder::trailer_line(std::string_view text) {
   }
   if ((trailer_bytes_ += text.size()) > kTrailerBytesMax) return bad("the trailer is too long");
   size_t colon = text.find(':');
-  if (colon == std::string_view::npos || colon == 0) return bad("a trailer has no ':'");
+  if (colon == std::string_view::npos || colon == 0)
+    return bad("a trailer line is not of the form name:value");
   trailers_.emplace_back(lower(text.substr(0, colon)), trim(text.substr(colon + 1)));
   return {};
 }

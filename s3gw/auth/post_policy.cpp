@@ -66,14 +66,14 @@ size_t depth_of(const std::string& text) {
 Result<json> read_policy(const PostForm& form) {
   const std::string* encoded = field(form, "policy");
   if (!encoded || encoded->size() > 2 * kPolicyBytesMax)
-    return bad_document("it is missing or too long.");
+    return bad_document("The policy is missing or too long.");
   std::string stripped;
   for (char c : *encoded) {
     if (c != '\r' && c != '\n') stripped.push_back(c);
   }
   auto text = decode_base64(stripped);
-  if (!text) return bad_document("it is not base64.");
-  if (depth_of(*text) > kPolicyDepthMax) return bad_document("it is nested too deeply.");
+  if (!text) return bad_document("The policy is not valid Base64.");
+  if (depth_of(*text) > kPolicyDepthMax) return bad_document("The policy is nested too deeply.");
   json policy = json::parse(*text, nullptr, false);
   if (policy.is_discarded() || !policy.is_object())
     return bad_document("Invalid JSON" + json_fault(*text));
@@ -90,7 +90,7 @@ std::optional<std::string> value_of(const PostForm& form, const std::string& nam
 
 Status check_equals(const PostForm& form, const std::string& name, const json& want,
                     std::set<std::string>& covered) {
-  if (!want.is_string()) return bad_document("a condition's value is not a string.");
+  if (!want.is_string()) return bad_document("Condition values must be strings.");
   covered.insert(name);
   auto given = value_of(form, name);
   if (!given || *given != want.get<std::string>()) {
@@ -108,7 +108,7 @@ Result<uint64_t> size_of(const json& value) {
         std::all_of(text.begin(), text.end(), [](char c) { return c >= '0' && c <= '9'; });
     if (digits) return static_cast<uint64_t>(std::stoull(text));
   }
-  return bad_document("content-length-range needs two sizes.");
+  return bad_document("content-length-range requires a minimum and a maximum size.");
 }
 
 // A Content-Type with commas is a list, and browsers take any of it: each type must do.
@@ -126,7 +126,7 @@ bool all_start_with(const std::string& name, std::string_view given, const std::
 Status check_list(const PostForm& form, const json& condition, std::set<std::string>& covered,
                   PostLimits& limits) {
   if (condition.size() != 3 || !condition[0].is_string())
-    return bad_document("a condition has not three parts.");
+    return bad_document("A condition must have three elements, starting with an operator.");
   std::string kind = lower(condition[0].get<std::string>());
   if (kind == "content-length-range") {
     TRY(limits.min_bytes, size_of(condition[1]));
@@ -135,13 +135,13 @@ Status check_list(const PostForm& form, const json& condition, std::set<std::str
     return {};
   }
   if (!condition[1].is_string() || !condition[2].is_string())
-    return bad_document("a condition's parts are not strings.");
+    return bad_document("The elements of a condition must be strings.");
   std::string name = lower(condition[1].get<std::string>());
   if (name.empty() || name[0] != '$')
-    return bad_document("a condition's field does not start with '$'.");
+    return bad_document("The field name in a condition must start with '$'.");
   name.erase(0, 1);
   if (kind == "eq") return check_equals(form, name, condition[2], covered);
-  if (kind != "starts-with") return bad_document("unknown condition \"" + kind + "\".");
+  if (kind != "starts-with") return bad_document("Unknown condition \"" + kind + "\".");
   covered.insert(name);
   // A form may do without a field that may be anything.
   const std::string given = value_of(form, name).value_or("");
@@ -248,7 +248,7 @@ Result<PostLimits> check_post_policy(const PostForm& form, WallTime now) {
   auto conditions = policy.find("conditions");
   if (conditions == policy.end() || !conditions->is_array())
     return bad_document("Policy missing conditions.");
-  if (conditions->size() > kConditionsMax) return bad_document("too many conditions.");
+  if (conditions->size() > kConditionsMax) return bad_document("Too many conditions.");
   std::set<std::string> covered;
   for (const json& condition : *conditions) {
     if (condition.is_array()) {

@@ -28,7 +28,7 @@ Status check_as_header(std::string_view name, std::string_view value) {
   bool good = is_header_name(name) && std::none_of(value.begin(), value.end(), is_control);
   if (good) return {};
   return s3_error(S3Code::kInvalidArgument,
-                  std::string(name) + " has characters that no header may have.");
+                  std::string(name) + " contains characters that are not allowed in a header.");
 }
 
 Result<Headers> headers_in_query(const HttpRequest& request, const QueryParams& params) {
@@ -42,8 +42,9 @@ Result<Headers> headers_in_query(const HttpRequest& request, const QueryParams& 
     TRY_STATUS(check_as_header(name, value));
     if (auto sent = request.joined(name)) {
       if (*sent == value) continue;
-      return s3_error(S3Code::kInvalidRequest,
-                      "The header " + name + " and the query parameter of that name differ.");
+      return s3_error(
+          S3Code::kInvalidRequest,
+          "The header " + name + " conflicts with the query parameter of the same name.");
     }
     if (has_body && is_checksum_of_nothing(name, value)) continue;
     found.emplace_back(std::move(name), value);

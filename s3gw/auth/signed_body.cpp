@@ -286,10 +286,10 @@ class SignedBody : public BodySource {
     }
     if (unannounced)
       return s3_error(S3Code::kMalformedTrailerError,
-                      "The request has a trailer that x-amz-trailer does not announce");
+                      "The request contains a trailer that is not declared in x-amz-trailer");
     if (announced && checksum.empty()) {
       return s3_error(S3Code::kMalformedTrailerError,
-                      "The trailer announced by x-amz-trailer did not come");
+                      "The trailer declared in x-amz-trailer is missing");
     }
     if (announced && !base64_decode(checksum, sent.algorithm->bytes)) {
       return invalid_body("Value for " + std::string(sent.algorithm->header) +
@@ -360,7 +360,7 @@ Result<Expected> read_expected(const HttpRequest& request, const Authenticated& 
   bool trailers =
       who.payload == Payload::kStreamingTrailer || who.payload == Payload::kUnsignedTrailer;
   if (!trailers && expected.sent.algorithm && expected.sent.value.empty())
-    return invalid_body("x-amz-trailer needs a payload with a trailer");
+    return invalid_body("x-amz-trailer requires a streaming payload with a trailer");
   return expected;
 }
 

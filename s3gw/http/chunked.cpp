@@ -37,7 +37,7 @@ ChunkedDecoder::Piece ChunkedDecoder::next(std::string_view input) {
 }
 
 bool ChunkedDecoder::count(size_t limit) {
-  if (++line_bytes_ > limit) why_ = "a chunk's extensions or the trailers are too long";
+  if (++line_bytes_ > limit) why_ = "chunk extensions or trailers are too long";
   return why_ == nullptr;
 }
 
@@ -51,7 +51,7 @@ void ChunkedDecoder::size_digit(char c) {
   } else if (at_ == At::kSize && c == ';') {
     at_ = At::kExtension;
   } else {
-    why_ = "a bad chunk size";
+    why_ = "invalid chunk size";
   }
 }
 
@@ -60,7 +60,7 @@ void ChunkedDecoder::framing(char c) {
     if (c == wanted) {
       at_ = then;
     } else {
-      why_ = "bad chunk framing";
+      why_ = "invalid chunk framing";
     }
   };
   switch (at_) {
@@ -84,7 +84,7 @@ void ChunkedDecoder::framing(char c) {
       } else if (is_text(c) && c != ' ' && c != '\t') {
         if (count(kHttpTrailerBytesMax)) at_ = At::kTrailer;
       } else {
-        why_ = "a bad trailer";
+        why_ = "invalid trailer";
       }
       break;
     case At::kTrailer:

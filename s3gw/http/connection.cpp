@@ -236,7 +236,7 @@ Task<Result<Blob>> HttpConnection::next(size_t max_bytes) {
     std::vector<Blob> go_on;
     go_on.push_back(Blob::copy("HTTP/1.1 100 Continue\r\n\r\n"));
     bool sent = co_await send(std::move(go_on));
-    if (!sent) co_return fail(ErrorCode::kIncompleteBody, "the client went away");
+    if (!sent) co_return fail(ErrorCode::kIncompleteBody, "the client disconnected");
   }
   body_.make_room(max_bytes);
   while (body_.empty()) {
@@ -245,11 +245,12 @@ Task<Result<Blob>> HttpConnection::next(size_t max_bytes) {
       co_return s3_error(S3Code::kInvalidRequest, parser_.refuse_why());
     if (body_late_) {
       std::string answer(describe(S3Code::kRequestTimeout).name);
-      co_return fail(ErrorCode::kTimeout, "The body came too slowly.", std::move(answer));
+      co_return fail(ErrorCode::kTimeout, "Timed out waiting for the request body.",
+                     std::move(answer));
     }
     if (broken_ || peer_ended_)
       co_return fail(ErrorCode::kIncompleteBody,
-                     "the client went away before its body was complete");
+                     "the client disconnected before sending the complete request body");
     body_arrived_.reset();
     read_on();
     body_pace_.wait_begins(host_.loop().now());
@@ -308,7 +309,7 @@ Task<bool> HttpConnection::send_response(HttpResponse response) {
       log_warn("{} {}: {}", parser_.request().method, path_of(parser_.request()),
                to_string(piece.error()));
       response = co_await host_.refuse(parser_.request(), 503,
-                                       "The data cannot be read now. Please try again.");
+                                       "The data is temporarily unreadable. Please try again.");
       if (!report_.has_report()) report_.replace(std::move(response.report));
       first = response.body;
       framing.content_length = static_cast<int64_t>(first.size());
@@ -382,7 +383,7 @@ Task<bool> HttpConnection::send_stream(HttpResponse& response, std::string head,
     }
     auto more = co_await response.stream->next();
     if (!more) {
-      log_warn("{} {} was cut off: {}", parser_.request().method, path_of(parser_.request()),
+      log_warn("{} {}: response aborted: {}", parser_.request().method, path_of(parser_.request()),
                to_string(more.error()));
       co_return false;
     }
@@ -556,7 +557,8 @@ void HttpConnection::check_time() {
   }
   if (now < deadline_) return;
   if (phase_ == Phase::kHead)
-    return host_.start(refuse(shared_from_this(), 408, "the head of the request came too slowly"));
+    return host_.start(
+        refuse(shared_from_this(), 408, "timed out waiting for the request headers"));
   close();
 }
 

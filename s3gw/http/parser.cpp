@@ -19,13 +19,15 @@ const char* ambiguous(std::string_view head) {
     if (c >= 0x20 && c != 0x7f) continue;
     if (c == '\t') continue;
     if (c == '\r') {
-      if (i + 1 == head.size() || head[i + 1] != '\n') return "a bare CR";
+      if (i + 1 == head.size() || head[i + 1] != '\n')
+        return "bare CR in the request line or headers";
       if (i + 2 < head.size() && (head[i + 2] == ' ' || head[i + 2] == '\t'))
-        return "a folded header";
+        return "folded headers are not supported";
       ++i;
       continue;
     }
-    return c == '\n' ? "a bare LF" : "a control character";
+    return c == '\n' ? "bare LF in the request line or headers"
+                     : "control character in the request line or headers";
   }
   return nullptr;
 }
@@ -175,7 +177,7 @@ size_t HttpParser::feed_head(std::string_view bytes) {
     fail_with(in_line ? 414 : 431,
               in_line ? "the request line is too long" : "the headers are too long");
   } else if (head_.find('\n') != std::string::npos && head_.find("\r\n") == std::string::npos) {
-    fail_with(400, "a bare LF");
+    fail_with(400, "bare LF in the request line or headers");
   }
   return skipped + bytes.size();
 }
@@ -187,21 +189,21 @@ bool HttpParser::parse_head(std::string_view head) {
   if (head.size() - line > kHttpHeaderBytesMax)
     return fail_with(431, "the headers are too long"), false;
   if (!exact_request_line(head.substr(0, line)))
-    return fail_with(400, "a malformed request line"), false;
+    return fail_with(400, "malformed request line"), false;
   constexpr size_t kUsualHeaders = 16;
   request_.headers.reserve(kUsualHeaders);
   llhttp_errno_t result = llhttp_execute(&parser_, head.data(), head.size());
   head_.clear();
   if (result == HPE_PAUSED_UPGRADE || parser_.upgrade)
-    return fail_with(501, "this method or upgrade is not supported"), false;
-  if (result == HPE_INVALID_METHOD) return fail_with(501, "an unknown method"), false;
+    return fail_with(501, "this method or protocol upgrade is not supported"), false;
+  if (result == HPE_INVALID_METHOD) return fail_with(501, "unknown HTTP method"), false;
   if (result == HPE_INVALID_VERSION)
-    return fail_with(505, "only HTTP/1.0 and HTTP/1.1 are spoken here"), false;
+    return fail_with(505, "only HTTP/1.0 and HTTP/1.1 are supported"), false;
   if (result != HPE_OK && result != HPE_PAUSED)
     return fail_with(400, llhttp_get_error_reason(&parser_)), false;
-  if (!head_parsed_) return fail_with(400, "a malformed head"), false;
+  if (!head_parsed_) return fail_with(400, "malformed request headers"), false;
   if (parser_.http_major != 1)
-    return fail_with(505, "only HTTP/1.0 and HTTP/1.1 are spoken here"), false;
+    return fail_with(505, "only HTTP/1.0 and HTTP/1.1 are supported"), false;
   if (!accept_head()) return false;
   left_ = static_cast<uint64_t>(std::max<int64_t>(request_.content_length, 0));
   state_ = request_.chunked || left_ > 0 ? State::kBody : State::kDone;
@@ -216,11 +218,11 @@ bool HttpParser::accept_target() {
   size_t begin = strncasecmp(target.c_str(), "http://", 7) == 0    ? 7
                  : strncasecmp(target.c_str(), "https://", 8) == 0 ? 8
                                                                    : 0;
-  if (begin == 0) return fail_with(400, "a malformed request target"), false;
+  if (begin == 0) return fail_with(400, "malformed request target"), false;
   size_t end = std::min(target.find_first_of("/?", begin), target.size());
   auto host = request_.header("host");
   if (host && !same_host(*host, std::string_view(target).substr(begin, end - begin)))
-    return fail_with(400, "the request line and the Host header name different hosts"), false;
+    return fail_with(400, "the host in the request line does not match the Host header"), false;
   target.erase(0, end);
   if (!target.starts_with('/')) target.insert(0, 1, '/');
   return true;
@@ -228,11 +230,11 @@ bool HttpParser::accept_target() {
 
 bool HttpParser::accept_head() {
   if (request_.headers.size() > kHttpHeadersMax) return fail_with(431, "too many headers"), false;
-  if (bad_name_) return fail_with(400, "a header's name has a character that none may have"), false;
+  if (bad_name_) return fail_with(400, "invalid character in a header name"), false;
   int hosts = 0, lengths = 0;
   bool transfer = false;
   for (const auto& [name, value] : request_.headers) {
-    if (name.empty()) return fail_with(400, "a header without a name"), false;
+    if (name.empty()) return fail_with(400, "empty header name"), false;
     if (name == "host") ++hosts;
     if (name == "content-length") ++lengths;
     if (name == "transfer-encoding") {
@@ -245,10 +247,11 @@ bool HttpParser::accept_head() {
       expects_continue_ = true;
   }
   if (hosts > 1 || (hosts == 0 && !http_1_0()))
-    return fail_with(400, "exactly one Host header is needed"), false;
-  if (lengths > 1) return fail_with(400, "more than one Content-Length"), false;
+    return fail_with(400, "exactly one Host header is required"), false;
+  if (lengths > 1) return fail_with(400, "multiple Content-Length headers"), false;
   if (transfer && (lengths > 0 || http_1_0()))
-    return fail_with(400, "Transfer-Encoding where it may not stand"), false;
+    return fail_with(400, "Transfer-Encoding cannot be used with Content-Length or HTTP/1.0"),
+           false;
   if (transfer && !request_.chunked)
     return fail_with(501, "only the chunked transfer coding is supported"), false;
   return accept_target();

@@ -132,19 +132,19 @@ static Status clear_socket_file(const std::string& path, const std::string& name
   sockaddr_un at{};
   at.sun_family = AF_UNIX;
   if (name.size() >= sizeof at.sun_path)
-    return fail(ErrorCode::kInvalid, path + " is too long for a socket: at most " +
-                                         std::to_string(sizeof at.sun_path - 1) + " bytes");
+    return fail(ErrorCode::kInvalid, path + " is too long for a socket path (maximum " +
+                                         std::to_string(sizeof at.sun_path - 1) + " bytes)");
   std::memcpy(at.sun_path, name.c_str(), name.size() + 1);
   struct stat seen {};
   if (lstat(path.c_str(), &seen) != 0) return {};
   if (!S_ISSOCK(seen.st_mode))
-    return fail(ErrorCode::kAlreadyExists, path + " is there and is not a socket: remove it");
+    return fail(ErrorCode::kAlreadyExists, path + " exists and is not a socket; remove it");
   int probe = socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
   if (probe < 0) return fail(ErrorCode::kIo, std::string("socket: ") + std::strerror(errno));
   bool answered = connect(probe, reinterpret_cast<sockaddr*>(&at), sizeof at) == 0;
   bool free = !answered && errno == ECONNREFUSED;
   ::close(probe);
-  if (!free) return fail(ErrorCode::kAlreadyExists, "another process listens on " + path);
+  if (!free) return fail(ErrorCode::kAlreadyExists, "another process is listening on " + path);
   unlink(path.c_str());
   return {};
 }

@@ -81,7 +81,7 @@ Result<std::shared_ptr<TlsContext>> TlsContext::load(const std::string& certific
   auto made = std::make_shared<TlsContext>();
   made->context_.reset(SSL_CTX_new(TLS_server_method()));
   SSL_CTX* context = made->context_.get();
-  if (!context) return fail(ErrorCode::kInvalid, "TLS cannot start: " + openssl_error());
+  if (!context) return fail(ErrorCode::kInvalid, "cannot initialize TLS: " + openssl_error());
   SSL_CTX_set_min_proto_version(context, TLS1_2_VERSION);
   SSL_CTX_set_mode(context, SSL_MODE_RELEASE_BUFFERS | SSL_MODE_ENABLE_PARTIAL_WRITE |
                                 SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER);
@@ -89,11 +89,10 @@ Result<std::shared_ptr<TlsContext>> TlsContext::load(const std::string& certific
   SSL_CTX_set_alpn_select_cb(context, choose_protocol, nullptr);
   if (const Status used = use_chain(context, certificate_file); !used)
     return fail(ErrorCode::kInvalid,
-                "the certificate " + certificate_file + " cannot be used: " + used.error().message);
+                "cannot use certificate " + certificate_file + ": " + used.error().message);
   if (const Status used = use_key(context, key_file); !used)
-    return fail(
-        ErrorCode::kInvalid,
-        "the key " + key_file + " cannot be used with its certificate: " + used.error().message);
+    return fail(ErrorCode::kInvalid, "cannot use private key " + key_file +
+                                         " with the certificate: " + used.error().message);
   return made;
 }
 

@@ -35,7 +35,7 @@ struct Terms {
 };
 
 tl::unexpected<Error> assumption_failed() {
-  return fail(ErrorCode::kUnavailable, "the bucket's settings have changed: try again");
+  return fail(ErrorCode::kUnavailable, "the bucket's settings have changed; try again");
 }
 
 static Terms terms_of(const Call& call, std::string_view expected_owner_header) {
@@ -50,11 +50,11 @@ static Status check(const Terms& terms, const Identity& who, const BucketState& 
   if (terms.generation && *terms.generation != bucket.generation) return assumption_failed();
   if (bucket.import.closed) return closed_for_import(bucket);
   if (terms.expected_owner && *terms.expected_owner != bucket.owner)
-    return fail(ErrorCode::kDenied, "the bucket has another owner than the request expects");
+    return fail(ErrorCode::kDenied, "the bucket owner does not match the expected bucket owner");
   if (!bucket.settings.contains("requestPayment")) return {};
   if (!who.anonymous && (who.user_id == bucket.owner || terms.pays)) return {};
   return fail(ErrorCode::kDenied,
-              "the requester pays in this bucket, and the request does not accept that");
+              "this is a Requester Pays bucket; the request must be signed and accept the charges");
 }
 
 // All of it asked again when the bucket changes on the way. It owns what it needs: a store may ask
@@ -113,7 +113,8 @@ static Task<Result<ObjectFacts>> read_facts(Call& call, OpenBucket bucket, Quest
   call.judged_on_stale |= bucket.was_stale();
   if (got) co_return ObjectFacts{got->info.owner, got->info.acl, std::move(got->info.tags)};
   if (is_missing(got.error()) && !may_hear_of(call, what.key, *bucket))
-    co_return fail(ErrorCode::kDenied, "there is no such key, and the sender may not list");
+    co_return fail(ErrorCode::kDenied,
+                   "the key does not exist, and the requester is not allowed to list the bucket");
   co_return tl::unexpected<Error>(std::move(got).error());
 }
 
@@ -285,7 +286,7 @@ std::vector<Question> questions_about(const Call& call, Asks asks, const std::st
 static Status check_signed(const Call& call) {
   const bool must = !call.route.rights.empty() && call.route.rights.front().asks == Asks::kSigned;
   if (!must || !call.who.identity.anonymous) return {};
-  return s3_error(S3Code::kAccessDenied, "This operation needs a signed request.");
+  return s3_error(S3Code::kAccessDenied, "This operation requires a signed request.");
 }
 
 Task<Status> authorize(Call& call, Freshness freshness) {

@@ -43,7 +43,7 @@ static Status check_settable(const BucketState& bucket, std::string_view kept) {
   if (bucket.ownership == Ownership::kBucketOwnerEnforced)
     return s3_error(S3Code::kAccessControlListNotSupported);
   if (bucket.public_access.block_acls && is_public(load_acl(kept, bucket.owner)))
-    return fail(ErrorCode::kDenied, "the bucket's public access block refuses public ACLs");
+    return fail(ErrorCode::kDenied, "the bucket's public access block does not allow public ACLs");
   return {};
 }
 
@@ -67,7 +67,7 @@ static Result<Acl> canned_acl(std::string_view name, const std::string& owner,
     return s3_error(S3Code::kNotImplemented, "x-amz-acl: aws-exec-read is not implemented.");
   } else if (name != "private" && name != "bucket-owner-read" &&
              name != "bucket-owner-full-control") {
-    return s3_error(S3Code::kInvalidArgument, "The canned ACL is not one of AWS's.");
+    return s3_error(S3Code::kInvalidArgument, "The canned ACL is not valid.");
   }
   acl.push_back({owner, kAclFull});
   if (other && name == "bucket-owner-read") acl.push_back({bucket_owner, kAclRead});
@@ -88,8 +88,9 @@ static Result<std::string> known_user(Call& call, std::string_view id) {
 }
 
 static tl::unexpected<Error> no_email() {
-  return s3_error(S3Code::kUnresolvableGrantByEmailAddress,
-                  "Users have no email addresses here: grant by id.");
+  return s3_error(
+      S3Code::kUnresolvableGrantByEmailAddress,
+      "Granting access by email address is not supported. Specify the user's ID instead.");
 }
 
 // id="...", uri="...", emailAddress="...", with commas between them
@@ -115,7 +116,7 @@ static Status add_header_grants(Call& call, std::string_view list, unsigned righ
     }
     if (acl.size() == kAclGrantsMax)
       return s3_error(S3Code::kMalformedACLError,
-                      "The x-amz-grant headers name too many grantees.");
+                      "The x-amz-grant headers specify too many grantees.");
     acl.push_back(std::move(grant));
   }
   return {};
@@ -160,7 +161,7 @@ Result<std::string> read_new_acl(Call& call) {
   }
   if (!acl || *acl == save_acl({{owner, kAclFull}})) return std::string();
   if (acl->size() > kObjectAclBytesMax)
-    return s3_error(S3Code::kMalformedACLError, "The ACL of an object holds too many grants.");
+    return s3_error(S3Code::kMalformedACLError, "The object ACL contains too many grants.");
   return std::move(*acl);
 }
 
@@ -169,7 +170,7 @@ Result<std::string> read_new_acl(Call& call) {
 static Result<AclGrant> read_grant(Call& call, const XmlNode& node) {
   const XmlNode* grantee = node.child("Grantee");
   if (node.name != "Grant" || !grantee)
-    return s3_error(S3Code::kMalformedACLError, "Each Grant needs a Grantee.");
+    return s3_error(S3Code::kMalformedACLError, "Each Grant must contain a Grantee.");
   AclGrant grant;
   std::string_view permission = node.value("Permission");
   for (auto& [name, rights] : kRights)
@@ -184,7 +185,7 @@ static Result<AclGrant> read_grant(Call& call, const XmlNode& node) {
   } else if (grantee->child("EmailAddress")) {
     return no_email();
   } else {
-    return s3_error(S3Code::kMalformedACLError, "A Grantee needs an ID or a URI.");
+    return s3_error(S3Code::kMalformedACLError, "Each Grantee must contain an ID or a URI.");
   }
   return grant;
 }
@@ -263,7 +264,7 @@ static Task<Result<std::string>> read_put_acl(Call& call, std::string owner,
   if (call.gateway.settings().ignore_acls && *acl != save_acl({{owner, kAclFull}}))
     co_return s3_error(
         S3Code::kNotImplemented,
-        "Only a private ACL can be set while ignore_acls is on. Use a bucket policy.");
+        "Only a private ACL can be set while ignore_acls is enabled. Use a bucket policy instead.");
   co_return std::move(*acl);
 }
 
@@ -296,7 +297,7 @@ ReplyTask put_object_acl(Call& call) {
   CO_TRY(std::string acl, co_await read_put_acl(call, info.owner, call.bucket->owner));
   CO_TRY_STATUS(check_settable(*call.bucket, acl));
   if (acl.size() > kObjectAclBytesMax)
-    co_return s3_error(S3Code::kMalformedACLError, "The ACL of an object holds too many grants.");
+    co_return s3_error(S3Code::kMalformedACLError, "The object ACL contains too many grants.");
   CO_TRY(std::optional<std::string> version, read_version(call));
   CO_TRY(ObjectInfo done, co_await call.store().set_acl(call.bucket, call.key, version,
                                                         std::move(acl), call.soon()));

@@ -27,7 +27,8 @@ constexpr NamedNames kNames[] = {{Names::kUnsaid, "unsaid", {}},
 Result<Names> read_names(const XmlNode* format) {
   if (!format) return Names::kUnsaid;
   if (format->children.size() != 1)
-    return malformed_xml("TargetObjectKeyFormat needs either SimplePrefix or PartitionedPrefix.");
+    return malformed_xml(
+        "TargetObjectKeyFormat must contain either SimplePrefix or PartitionedPrefix.");
   const XmlNode& only = format->children.front();
   if (only.name == "SimplePrefix") return Names::kSimple;
   const std::string_view source = only.value("PartitionDateSource");
@@ -167,11 +168,11 @@ Result<std::optional<std::string>> parse_logging(SettingPut&, const XmlNode& roo
   const XmlNode* enabled = root.child("LoggingEnabled");
   if (!enabled) return std::optional<std::string>();
   if (enabled->value("TargetBucket").empty() || !enabled->child("TargetPrefix"))
-    return malformed_xml("LoggingEnabled needs a TargetBucket and a TargetPrefix.");
+    return malformed_xml("LoggingEnabled must contain a TargetBucket and a TargetPrefix.");
   if (const XmlNode* grants = enabled->child("TargetGrants"); grants && !grants->children.empty())
     return s3_error(S3Code::kNotImplemented,
-                    "TargetGrants is not implemented: allow others to read the logs by a policy of "
-                    "the target bucket.");
+                    "TargetGrants is not implemented. Use a policy on the target bucket to grant "
+                    "access to the logs.");
   LogTarget target;
   TRY(target.names, read_names(enabled->child("TargetObjectKeyFormat")));
   target.bucket = enabled->value("TargetBucket");
@@ -217,7 +218,8 @@ Task<Status> check_logging(Call& call, std::string kept) {
   // All buckets from MinIO have one owner, whoever may use them. And a key may be limited to some.
   const Question write{s3_action("s3:PutObject"), target->prefix + "log", {}, true};
   if (call.asker->who.terms && !decide(*call.asker, write, **found, nullptr).allowed())
-    co_return s3_error(S3Code::kAccessDenied, "You may not write to the target bucket.");
+    co_return s3_error(S3Code::kAccessDenied,
+                       "You do not have permission to write to the target bucket.");
   co_return Status();
 }
 

@@ -137,8 +137,8 @@ static Result<Consistency> read_consistency(Call& call) {
   auto given = call.header(kConsistencyHeader);
   if (!given) return Consistency::kStrong;
   if (auto known = consistency_named(*given)) return *known;
-  return call.bad_argument("A bucket's consistency is strong or available.", kConsistencyHeader,
-                           std::string(*given));
+  return call.bad_argument("Bucket consistency must be 'strong' or 'available'.",
+                           kConsistencyHeader, std::string(*given));
 }
 
 // What CreateBucket grants must be allowed by how the bucket begins, or is.
@@ -165,7 +165,8 @@ static Result<NewBucket> read_new_bucket(Call& call) {
     bucket.settings["acl"] = *acl;  // MinIO ignores it
   if (lower(call.header_or_empty("x-amz-bucket-object-lock-enabled")) == "true") {
     if (bucket.consistency == Consistency::kAvailable)
-      return s3_error(S3Code::kNotImplemented, "Object lock needs a strong bucket.");
+      return s3_error(S3Code::kNotImplemented,
+                      "Object Lock requires a bucket with strong consistency.");
     bucket.settings["object-lock"] = to_string(BucketLock{.enabled = true});
     bucket.settings["versioning"] = versioning_name(Versioning::kEnabled);
   }
@@ -235,8 +236,8 @@ ReplyTask create_bucket(Call& call) {
       co_return s3_error(S3Code::kBucketAlreadyOwnedByYou);
     if (!existing || (*existing)->owner != call.user())
       co_return s3_error(S3Code::kAccessDenied,
-                         "This key may not create buckets: an operator can allow it "
-                         "or create the bucket with covey bucket create.");
+                         "This access key is not allowed to create buckets. Ask an administrator "
+                         "to grant the permission or to run `covey bucket create`.");
     if (!classic) co_return s3_error(S3Code::kBucketAlreadyOwnedByYou);
     co_return reply;
   }

@@ -22,8 +22,9 @@ size_t stars(std::string_view text) {
 
 Status check_rule(const CorsRule& rule) {
   if (rule.methods.empty() || rule.origins.empty())
-    return malformed_xml("Each CORSRule needs an AllowedMethod and an AllowedOrigin.");
-  if (rule.id.size() > kCorsRuleIdMax) return malformed_xml("An ID has at most 255 bytes.");
+    return malformed_xml("Each CORSRule must contain an AllowedMethod and an AllowedOrigin.");
+  if (rule.id.size() > kCorsRuleIdMax)
+    return malformed_xml("ID must not be longer than 255 bytes.");
   for (const std::string& method : rule.methods)
     if (std::find(std::begin(kMethods), std::end(kMethods), method) == std::end(kMethods))
       return s3_error(
@@ -66,7 +67,7 @@ Result<CorsRule> read_cors_rule(const XmlNode& node) {
       rule.max_age_seconds = parse_number(value);
       if (!rule.max_age_seconds) return malformed_xml("MaxAgeSeconds must be a whole number.");
     } else {
-      return malformed_xml("The element " + child.name + " is not known in CORSRule.");
+      return malformed_xml("Unknown element " + child.name + " in CORSRule.");
     }
   }
   TRY_STATUS(check_rule(rule));
@@ -107,7 +108,7 @@ CorsRules default_cors(const Call& call, const std::string& origin) {
 
 Result<std::optional<std::string>> parse_cors(SettingPut&, const XmlNode& document) {
   if (document.children.empty() || document.children.size() > kCorsRulesMax)
-    return malformed_xml("CORSConfiguration needs 1 to 100 CORSRule elements.");
+    return malformed_xml("CORSConfiguration must contain 1 to 100 CORSRule elements.");
   CorsRules rules;
   for (const XmlNode& node : document.children) {
     TRY(CorsRule rule, read_cors_rule(node));

@@ -73,7 +73,7 @@ struct DeleteItem {
 
 static Result<DeleteItem> read_item(Call& call, const XmlNode& node) {
   const XmlNode* key = node.child("Key");
-  if (!key || key->text.empty()) return malformed_xml("Each Object needs a Key.");
+  if (!key || key->text.empty()) return malformed_xml("Each Object must contain a Key.");
   DeleteItem item;
   item.request.key = key->text;
   if (key->text.size() > kObjectKeyBytesMax)
@@ -104,11 +104,11 @@ static Result<std::vector<DeleteItem>> read_items(Call& call, const XmlNode& roo
   for (const XmlNode& node : root.children) {
     if (node.name != "Object") continue;
     if (items.size() == kDeleteObjectsMax)
-      return malformed_xml("Delete takes at most 1000 Object elements.");
+      return malformed_xml("Delete must not contain more than 1000 Object elements.");
     TRY(DeleteItem item, read_item(call, node));
     items.push_back(std::move(item));
   }
-  if (items.empty()) return malformed_xml("Delete needs at least one Object.");
+  if (items.empty()) return malformed_xml("Delete must contain at least one Object.");
   return items;
 }
 

@@ -35,8 +35,9 @@ Status check_encryption_headers(const Call& call) {
   if (reads(call) && (server || call.header(kKeyId)))
     return refuse_headers(std::string(kHeader) + " header is not supported for this operation.");
   if (server == "aws:kms:dsse")
-    return s3_error(S3Code::kNotImplemented,
-                    "Encryption in two layers (aws:kms:dsse) is not implemented: use aws:kms.");
+    return s3_error(
+        S3Code::kNotImplemented,
+        "Dual-layer encryption (aws:kms:dsse) is not implemented. Use aws:kms instead.");
   if (server && *server != "AES256" && *server != "aws:kms")
     return refuse_headers("The encryption method specified is not supported");
   if (call.header(kKeyId) && server != "aws:kms")
@@ -120,7 +121,7 @@ bool encrypts_always(const Call& call) {
 Result<std::optional<std::string>> parse_encryption_rule(SettingPut&, const XmlNode& root) {
   const XmlNode* rule = root.child("Rule");
   if (!rule || root.children.size() != 1)
-    return malformed_xml("ServerSideEncryptionConfiguration needs exactly one Rule.");
+    return malformed_xml("ServerSideEncryptionConfiguration must contain exactly one Rule.");
   Encryption encryption;
   encryption.kind = Encryption::Kind::kServer;
   std::string bucket_key = lower(rule->value("BucketKeyEnabled"));
@@ -130,24 +131,25 @@ Result<std::optional<std::string>> parse_encryption_rule(SettingPut&, const XmlN
   if (const XmlNode* blocked = rule->child("BlockedEncryptionTypes")) {
     for (const XmlNode& type : blocked->children)
       if (trim_space(type.text) != "NONE")
-        return s3_error(S3Code::kNotImplemented,
-                        "Blocking types of encryption is not implemented: deny them by a bucket "
-                        "policy.");
+        return s3_error(
+            S3Code::kNotImplemented,
+            "Blocking encryption types is not implemented. Use a bucket policy to deny them.");
   }
   const XmlNode* usual = rule->child("ApplyServerSideEncryptionByDefault");
   if (!usual) return std::optional(to_string(encryption));
   const std::string_view algorithm = usual->value("SSEAlgorithm");
   const std::string_view key = usual->value("KMSMasterKeyID");
   if (algorithm == "aws:kms:dsse")
-    return s3_error(S3Code::kNotImplemented,
-                    "Encryption in two layers (aws:kms:dsse) is not implemented: use aws:kms.");
+    return s3_error(
+        S3Code::kNotImplemented,
+        "Dual-layer encryption (aws:kms:dsse) is not implemented. Use aws:kms instead.");
   if (algorithm != "AES256" && algorithm != "aws:kms")
     return malformed_xml("SSEAlgorithm must be AES256 or aws:kms.");
   if (algorithm == "AES256" && !key.empty())
     return refuse_headers(
         "a KMSMasterKeyID is not applicable if the default sse algorithm is not aws:kms");
   if (key.find(' ') != std::string_view::npos)
-    return refuse_headers("A KMSMasterKeyID has no spaces.");
+    return refuse_headers("KMSMasterKeyID must not contain spaces.");
   if (algorithm == "aws:kms") encryption.kind = Encryption::Kind::kKms;
   encryption.key_name = key;
   return std::optional(to_string(encryption));

@@ -127,7 +127,8 @@ static bool is_reserved_tag(std::string_view key) { return lower(key.substr(0, 4
 
 Status check_tags(const std::map<std::string, std::string>& tags, size_t most) {
   if (tags.size() > most)
-    return s3_error(S3Code::kInvalidTag, "Tags cannot be more than " + std::to_string(most) + ".");
+    return s3_error(S3Code::kInvalidTag,
+                    "The number of tags must not exceed " + std::to_string(most) + ".");
   for (const auto& [key, value] : tags) {
     if (key.empty() || !is_tag_text(key, kTagKeyMax))
       return s3_error(S3Code::kInvalidTag, "The TagKey you have provided is invalid");
@@ -326,7 +327,8 @@ Status check_key(Call& call, std::string_view key) {
   if (!is_utf8(key) || key.find('\0') != std::string_view::npos)
     return s3_error(S3Code::kInvalidURI);
   if (key.find("..") != std::string_view::npos && climbs_out(key))
-    return s3_error(S3Code::kBadRequest, "The key's \"..\" climb above its first element.");
+    return s3_error(S3Code::kBadRequest,
+                    "The key contains \"..\" segments that lead outside the bucket.");
   return {};
 }
 

@@ -130,7 +130,9 @@ Task<Result<Blob>> FormReader::next(size_t max_bytes) {
       co_return piece;
     }
     CO_TRY(bool more, co_await fill());
-    if (!more) co_return fail(ErrorCode::kIncompleteBody, "The form ended inside its file.");
+    if (!more)
+      co_return fail(ErrorCode::kIncompleteBody,
+                     "The form data ended before the file was complete.");
   }
   co_return Blob();
 }

@@ -6,6 +6,7 @@
 
 #include "base/async/cohort.h"
 #include "base/async/scope.h"
+#include "base/core/human.h"
 #include "base/core/log.h"
 #include "s3gw/http/response.h"
 #include "s3gw/ops/browser.h"
@@ -208,7 +209,8 @@ static ReplyTask run_operation(Call& call) {
   co_await next_stage();
   auto done = co_await route.handler(call);
   if (!done && hides_missing(call, done.error()))
-    co_return fail(ErrorCode::kDenied, "there is no such key, and the sender may not list");
+    co_return fail(ErrorCode::kDenied,
+                   "the key does not exist, and the requester is not allowed to list the bucket");
   co_return done;
 }
 
@@ -306,9 +308,10 @@ void Gateway::log_failure(const Call& call, const Error& error) {
     return;
   }
   next_failure_log_ = now + kFailureLogEvery;
-  std::string others = failures_not_logged_ == 0
-                           ? std::string()
-                           : fmt::format(" ({} failures before it)", failures_not_logged_);
+  std::string others =
+      failures_not_logged_ == 0
+          ? std::string()
+          : fmt::format(" ({} not logged)", human_count(failures_not_logged_, "earlier failure"));
   failures_not_logged_ = 0;
   log_at(error.code == ErrorCode::kCorrupt ? LogLevel::kError : LogLevel::kWarn,
          "{} {}, request {}: {}{}", call.http.method, call.path, call.request_id, to_string(error),
@@ -339,7 +342,7 @@ class RequestReport final : public HttpReport {
     if (transfer.status != record_.outcome.status) {
       record_.outcome.status = transfer.status;
       record_.error = describe(S3Code::kSlowDown).name;
-      record_.reason = "the data could not be read: the node's log says why";
+      record_.reason = "cannot read the data; see the node's log for details";
     }
     record_.bytes_in = transfer.bytes_in, record_.bytes_out = transfer.bytes_out;
     record_.complete = transfer.complete;
@@ -385,7 +388,7 @@ void Gateway::report_on(Call& call, const Error* error, HttpResponse& reply) {
       from && method == "PUT" && !call.key.empty() && call.route.subresource.empty()) {
     record.operation = call.route.needs & kPartNumber ? "UploadPartCopy" : "CopyObject";
     if (auto source = parse_copy_source(*from); source && reply.status < 300)
-      record.reason = "a copy of " + source->bucket + "/" + source->key;
+      record.reason = "copied from " + source->bucket + "/" + source->key;
   }
   if (const Action* action = call.route.action)
     record.action = call.has("versionId") && !action->version_name.empty() ? action->version_name

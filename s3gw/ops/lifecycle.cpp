@@ -35,7 +35,7 @@ Status check_children(const XmlNode& node, std::initializer_list<std::string_vie
     if (!known)
       return malformed_xml("The element " + child.name + " is not supported in " + node.name + ".");
     if (!seen.insert(child.name).second)
-      return malformed_xml(node.name + " takes at most one " + child.name + ".");
+      return malformed_xml(node.name + " must not contain more than one " + child.name + ".");
   }
   return {};
 }
@@ -47,7 +47,7 @@ Result<std::optional<uint64_t>> read_number(const XmlNode& parent, std::string_v
   if (!parent.child(name)) return std::optional<uint64_t>();
   auto number = parse_number(parent.value(name));
   if (!number || *number > most)
-    return malformed_xml(std::string(name) + " must be a whole number up to " +
+    return malformed_xml(std::string(name) + " must be a whole number no greater than " +
                          std::to_string(most) + ".");
   return number;
 }
@@ -77,7 +77,7 @@ Result<std::optional<WallTime>> read_date(SettingPut& put, const XmlNode& action
   constexpr size_t kDateSize = 10;  // 2026-12-31
   auto date = parse_date(text.size() == kDateSize ? text + "T00:00:00Z" : text);
   if (!date || text.size() < kDateSize || text[4] != '-')
-    return malformed_xml("Date must be in ISO 8601, such as 2030-12-31.");
+    return malformed_xml("Date must be in ISO 8601 format, such as 2030-12-31.");
   const size_t zone = text.find_first_of("+-", kDateSize);
   const bool utc =
       zone == std::string::npos || text.find_first_not_of("0:", zone + 1) == std::string::npos;
@@ -91,7 +91,7 @@ Result<std::optional<WallTime>> read_date(SettingPut& put, const XmlNode& action
 Status read_tag(const XmlNode& node, LifecycleFilter& filter) {
   TRY_STATUS(check_children(node, {"Key", "Value"}));
   const XmlNode *key = node.child("Key"), *value = node.child("Value");
-  if (!key || !value) return malformed_xml("Each Tag needs a Key and a Value.");
+  if (!key || !value) return malformed_xml("Each Tag must contain a Key and a Value.");
   for (const auto& [known, other] : filter.tags)
     if (known == key->text)
       return s3_error(S3Code::kInvalidRequest, "Duplicate Tag Keys are not allowed.");
@@ -120,7 +120,8 @@ Result<LifecycleFilter> read_filter(const XmlNode& rule) {
   LifecycleFilter filter;
   const XmlNode *node = rule.child("Filter"), *old_prefix = rule.child("Prefix");
   if (!node == !old_prefix)
-    return malformed_xml("Each Rule needs either a Filter, which may be empty, or a Prefix.");
+    return malformed_xml(
+        "Each Rule must contain either a Filter (which may be empty) or a Prefix.");
   if (old_prefix) {
     filter.form = LifecycleFilter::Form::kPrefix;
     filter.prefix = old_prefix->text;
@@ -129,13 +130,14 @@ Result<LifecycleFilter> read_filter(const XmlNode& rule) {
     TRY_STATUS(
         check_children(*all, {"Prefix", "ObjectSizeGreaterThan", "ObjectSizeLessThan"}, {"Tag"}));
     if (node->children.size() != 1 || all->children.empty())
-      return malformed_xml("And must contain all conditions of its Filter, and at least one.");
+      return malformed_xml(
+          "And must be the only element in its Filter and must contain at least one condition.");
     TRY_STATUS(read_conditions_of(*all, filter));
   } else {
     TRY_STATUS(
         check_children(*node, {"Prefix", "Tag", "ObjectSizeGreaterThan", "ObjectSizeLessThan"}));
     if (node->children.size() > 1)
-      return malformed_xml("Put several conditions of a Filter into an And.");
+      return malformed_xml("Multiple conditions in a Filter must be enclosed in an And element.");
     TRY_STATUS(read_conditions_of(*node, filter));
   }
   if (filter.prefix && filter.prefix->size() > kObjectKeyBytesMax)
@@ -158,7 +160,7 @@ Status read_expiration(SettingPut& put, const XmlNode& node, LifecycleRule& rule
   TRY_STATUS(check_children(node, {"Days", "Date", "ExpiredObjectDeleteMarker"}));
   if (node.children.size() != 1)
     return malformed_xml(
-        "Expiration needs exactly one of Days, Date and ExpiredObjectDeleteMarker.");
+        "Expiration must contain exactly one of Days, Date or ExpiredObjectDeleteMarker.");
   TRY(rule.expire_days, read_days(put, node, "Days"));
   TRY(rule.expire_date, read_date(put, node));
   if (!node.child("ExpiredObjectDeleteMarker")) return {};
@@ -186,7 +188,7 @@ Result<uint32_t> read_kept_versions(SettingPut& put, const XmlNode& node,
 Status read_past_expiration(SettingPut& put, const XmlNode& node, LifecycleRule& rule) {
   TRY_STATUS(check_children(node, {"NoncurrentDays", "NewerNoncurrentVersions"}));
   if (node.children.empty())
-    return malformed_xml(node.name + " needs NoncurrentDays or NewerNoncurrentVersions.");
+    return malformed_xml(node.name + " must contain NoncurrentDays or NewerNoncurrentVersions.");
   TRY(rule.keep_past, read_kept_versions(put, node, rule));
   // As in MinIO, a rule may limit only the number of versions. It is stored with 0 days.
   TRY(const auto days, read_days(put, node, "NoncurrentDays", rule.keep_past > 0 ? 0 : 1));
@@ -208,9 +210,9 @@ Status read_transition(SettingPut& put, const XmlNode& node, LifecycleRule& rule
     TRY(to.date, read_date(put, node));
   }
   if (to.days.has_value() == to.date.has_value())
-    return malformed_xml(node.name +
-                         (past ? " needs NoncurrentDays." : " needs either Days or Date."));
-  if (to.storage_class.empty()) return malformed_xml(node.name + " needs a StorageClass.");
+    return malformed_xml(node.name + (past ? " must contain NoncurrentDays."
+                                           : " must contain either Days or Date."));
+  if (to.storage_class.empty()) return malformed_xml(node.name + " must contain a StorageClass.");
   if (!is_storage_class(to.storage_class) || !is_colder(to.storage_class, {}))
     return s3_error(S3Code::kInvalidStorageClass);
   std::vector<LifecycleTransition>& all = past ? rule.past_transitions : rule.transitions;
@@ -225,7 +227,8 @@ Status read_transition(SettingPut& put, const XmlNode& node, LifecycleRule& rule
 Status read_abort(SettingPut& put, const XmlNode& node, LifecycleRule& rule) {
   TRY_STATUS(check_children(node, {"DaysAfterInitiation"}));
   TRY(rule.abort_uploads_days, read_days(put, node, "DaysAfterInitiation"));
-  if (!rule.abort_uploads_days) return malformed_xml(node.name + " needs DaysAfterInitiation.");
+  if (!rule.abort_uploads_days)
+    return malformed_xml(node.name + " must contain DaysAfterInitiation.");
   return refuse_for_versions(rule.filter, node.name);
 }
 
@@ -385,11 +388,12 @@ void write_rule(XmlWriter& xml, const LifecycleRule& rule) {
 
 Result<std::optional<std::string>> parse_lifecycle(SettingPut& put, const XmlNode& document) {
   if (put.bucket.consistency == Consistency::kAvailable)
-    return s3_error(S3Code::kNotImplemented,
-                    "Lifecycle rules need a strong bucket: this one is available, its sites take "
-                    "writes while they are cut off from each other.");
+    return s3_error(
+        S3Code::kNotImplemented,
+        "Lifecycle rules require a bucket with strong consistency. This bucket uses 'available' "
+        "consistency, so its sites accept writes while disconnected from each other.");
   if (document.children.empty() || document.children.size() > kRulesMax)
-    return malformed_xml("LifecycleConfiguration needs 1 to 1000 Rule elements.");
+    return malformed_xml("LifecycleConfiguration must contain 1 to 1000 Rule elements.");
   Lifecycle lifecycle;
   lifecycle.minimum_size = put.minimum_size;
   if (lifecycle.minimum_size.empty()) lifecycle.minimum_size = kMinimumSizes[0];

@@ -32,12 +32,13 @@ Result<std::optional<std::string>> parse_object_lock(SettingPut& put, const XmlN
   BucketLock lock{.enabled = true};
   if (const XmlNode* rule = root.child("Rule")) {
     const XmlNode* retention = rule->child("DefaultRetention");
-    if (!retention) return malformed_xml("A Rule needs a DefaultRetention.");
+    if (!retention) return malformed_xml("Rule must contain a DefaultRetention.");
     auto mode = retention_named(retention->value("Mode"));
     const XmlNode *days = retention->child("Days"), *years = retention->child("Years");
     if (!mode || !days == !years)
       return malformed_xml(
-          "DefaultRetention needs a Mode (GOVERNANCE or COMPLIANCE) and either Days or Years.");
+          "DefaultRetention must contain a Mode (GOVERNANCE or COMPLIANCE) and either Days or "
+          "Years.");
     lock.mode = *mode;
     if (days) {
       TRY(lock.days, read_period(*days, kRetentionDaysMax));
@@ -167,7 +168,8 @@ ReplyTask put_object_retention(Call& call) {
     auto until = parse_date(document.value("RetainUntilDate"));
     if (!mode || !until)
       co_return malformed_xml(
-          "Retention needs a Mode (GOVERNANCE or COMPLIANCE) and a RetainUntilDate in ISO 8601.");
+          "Retention must contain a Mode (GOVERNANCE or COMPLIANCE) and a RetainUntilDate in ISO "
+          "8601 format.");
     CO_TRY_STATUS(check_future(call, *until));
     lock.mode = *mode, lock.until = *until;
   }

@@ -13,20 +13,21 @@ struct Deed {
 
 // The first that fits counts.
 constexpr Deed kDeeds[] = {
-    {"kms/", "`covey kms list`, `create`, `rotate`"},
+    {"kms/", "`covey kms list`, `create` or `rotate`"},
     {"site-replication", "`covey link accept` and `covey link add --mirror --users`"},
-    {"remote-target", "`covey link add NAME URL --bucket BUCKET`, `covey link set`"},
-    {"replication/", "`covey link status`, `covey link check`"},
+    {"remote-target", "`covey link add NAME URL --bucket BUCKET` or `covey link set`"},
+    {"replication/", "`covey link status` or `covey link check`"},
     {"quota", "`covey bucket quota BUCKET --bytes 10G`"},
     {"idp", "`aws iam create-open-id-connect-provider` and a role"},
     {"trace", "`covey trace`"},
     {"log", "`journalctl -u covey`"},
-    {"heal", "`covey repair status`, `covey repair start`"},
+    {"heal", "`covey repair status` or `covey repair start`"},
     {"service", "`systemctl restart covey`"},
     // The body, which names the setting, is encrypted.
-    {"config", "covey.toml (`man covey.toml`), or for notify_* `covey event target add`,"},
+    {"config",
+     "covey.toml (see `man covey.toml`), or `covey event target add` for notify_* settings"},
     {"decommission", "`covey node drain NODE`"},
-    {"rebalance", "`covey layout plan`, `covey layout apply`"},
+    {"rebalance", "`covey layout plan` and `covey layout apply`"},
     {"speedtest", "`covey doctor`"},
     {"health", "`covey doctor`"},
     {"info", "`covey status`"},
@@ -41,8 +42,7 @@ constexpr Deed kBucketDeeds[] = {
     {"replication-check", "`covey link check NAME`"},
 };
 
-constexpr std::string_view kRefusal =
-    "This is MinIO's admin API, not S3: Covey does not have this part of it.";
+constexpr std::string_view kRefusal = "Covey does not implement this part of the MinIO admin API.";
 
 bool is_for_minio(const Call& call) {
   return call.bucket_name == "minio" &&
@@ -50,10 +50,10 @@ bool is_for_minio(const Call& call) {
 }
 
 tl::unexpected<Error> refusal_with(std::string_view command) {
-  const std::string instead =
-      command.empty() ? "`covey --help` lists what there is" : std::string(command) + " does it";
+  const std::string instead = command.empty() ? "run `covey --help` to list the available commands"
+                                              : "use " + std::string(command);
   return s3_error(S3Code::kNotImplemented,
-                  std::string(kRefusal) + " On one of its boxes, as root, " + instead + ".");
+                  std::string(kRefusal) + " As root on a Covey node, " + instead + ".");
 }
 
 // `mc replicate ls`, `update` and `rm` work on the rules of S3, but fail unless these two succeed.

@@ -134,7 +134,7 @@ ReplyTask upload_part(Call& call) {
   CO_TRY(request.number, read_part_number(call));
   if (request.number == 0)
     co_return s3_error(S3Code::kInvalidArgument,
-                       "This operation needs the query parameter partNumber.");
+                       "This operation requires the partNumber query parameter.");
   CO_TRY(request.upload, read_upload_id(call));
   CO_TRY(request.client_key, read_client_key(call));
   if (call.header("x-amz-copy-source"))
@@ -163,7 +163,7 @@ static Result<CompletePart> read_part(Call& call, const XmlNode& node) {
   CompletePart part;
   auto number = parse_number(node.value("PartNumber"));
   if (!number || !node.child("ETag"))
-    return malformed_xml("Each Part needs a numeric PartNumber and an ETag.");
+    return malformed_xml("Each Part must contain a numeric PartNumber and an ETag.");
   if (*number < 1 || *number > kPartNumberMax)
     return call.bad_argument("PartNumber must be >= 1 and <= 10000", "partNumber",
                              std::string(node.value("PartNumber")));
@@ -173,7 +173,7 @@ static Result<CompletePart> read_part(Call& call, const XmlNode& node) {
     if (!child.name.starts_with("Checksum")) continue;
     std::string algorithm = child.name.substr(8);
     if (!find_checksum_algorithm(algorithm))
-      return malformed_xml(child.name + " is not a known checksum.");
+      return malformed_xml(child.name + " is not a supported checksum.");
     part.checksum = {algorithm, std::string(trim_space(child.text)), true};
   }
   return part;
@@ -187,11 +187,13 @@ static Result<std::vector<CompletePart>> read_parts(Call& call, std::string_view
   for (const XmlNode& node : root.children) {
     if (node.name != "Part") continue;
     if (parts.size() == kPartNumberMax)
-      return malformed_xml("CompleteMultipartUpload takes at most 10000 Part elements.");
+      return malformed_xml(
+          "CompleteMultipartUpload must not contain more than 10000 Part elements.");
     TRY(CompletePart part, read_part(call, node));
     parts.push_back(std::move(part));
   }
-  if (parts.empty()) return malformed_xml("CompleteMultipartUpload needs at least one Part.");
+  if (parts.empty())
+    return malformed_xml("CompleteMultipartUpload must contain at least one Part.");
   return parts;
 }
 

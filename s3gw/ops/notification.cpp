@@ -6,7 +6,7 @@
 namespace covey {
 
 static tl::unexpected<Error> no_events() {
-  return s3_error(S3Code::kNotImplemented, "This gateway tells no events.");
+  return s3_error(S3Code::kNotImplemented, "This gateway does not support event notifications.");
 }
 
 ReplyTask get_bucket_notification(Call& call) {

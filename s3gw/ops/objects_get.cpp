@@ -92,7 +92,7 @@ static Status apply_overrides(Call& call, ObjectInfo& info) {
           S3Code::kInvalidRequest,
           "Request specific response headers cannot be used for anonymous GET requests.");
     if (has_control(*value))
-      return call.bad_argument("A header value must not have control characters.",
+      return call.bad_argument("Header values must not contain control characters.",
                                std::string(name), "");
     info.headers[std::string(header)] = *value;
   }
@@ -126,7 +126,7 @@ static Task<Status> set_body(HttpResponse& reply, std::unique_ptr<BodyReader> re
     co_return Status();
   }
   if (first.empty())
-    co_return fail(ErrorCode::kCorrupt, "an object's body ended before its length");
+    co_return fail(ErrorCode::kCorrupt, "the object's data is shorter than its recorded size");
   reply.content_length = static_cast<int64_t>(length);
   reply.stream = std::make_unique<BodyStream>(std::move(first), std::move(reader));
   co_return Status();

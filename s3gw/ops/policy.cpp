@@ -49,7 +49,7 @@ Status check_principals(const std::vector<AccessKey>& keys, const Iam* iam, cons
       const bool tenant = principal.kind == Kind::kAccount &&
                           principal.name.find_first_not_of("0123456789") != std::string::npos;
       if (!names || (tenant && statement.allow) || is_known(keys, iam, principal)) continue;
-      return malformed_policy("Invalid principal in policy: no user here is " + principal.name +
+      return malformed_policy("Invalid principal in policy: unknown user " + principal.name +
                               (principal.user.empty() ? "" : ", " + principal.user));
     }
   return {};
@@ -79,15 +79,16 @@ ReplyTask put_bucket_policy(Call& call) {
   const auto& level = call.gateway.settings().level;
   if (level && level() < kPolicyLevel)
     co_return s3_error(S3Code::kNotImplemented,
-                       "Some nodes run a release that does not know policies: set it when all have "
-                       "been upgraded.");
+                       "Some nodes are running a release that does not support policies. Try again "
+                       "after all nodes have been upgraded.");
   auto policy = Policy::read(body);
   if (!policy) co_return malformed_policy(policy.error().message);
   if (Status good = check_bucket_policy(*policy, call.bucket_name); !good)
     co_return malformed_policy(good.error().message);
   CO_TRY_STATUS(co_await check_users(call, *policy));
   if (call.bucket->public_access.block_policy && policy->is_public())
-    co_return fail(ErrorCode::kDenied, "the bucket's public access block refuses public policies");
+    co_return fail(ErrorCode::kDenied,
+                   "the bucket's public access block does not allow public policies");
   std::optional<std::string> value = std::move(body);
   CO_TRY(BucketRef now, co_await call.store().buckets().set(call.bucket_name, kSetting,
                                                             std::move(value), call.soon()));

@@ -175,7 +175,8 @@ static Task<Result<PostForm>> read_form(Call& call, FormReader& reader, std::str
         "key", "");
   form.fields["key"] = substitute_file_name(form.fields["key"], head.file_name);
   if (form.fields["key"].empty())
-    co_return call.bad_argument("The key is empty: choose a file that has a name.", "key", "");
+    co_return call.bad_argument("The key is empty because the uploaded file has no name.", "key",
+                                "");
   file_type = head.file_type;
   co_return form;
 }

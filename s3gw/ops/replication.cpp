@@ -6,7 +6,7 @@
 namespace covey {
 
 static tl::unexpected<Error> no_links() {
-  return s3_error(S3Code::kNotImplemented, "This gateway has no links.");
+  return s3_error(S3Code::kNotImplemented, "This gateway does not support replication.");
 }
 
 ReplyTask get_bucket_replication(Call& call) {

@@ -155,7 +155,7 @@ static tl::unexpected<Error> refuse_selector(Call& call, unsigned wrong, std::st
   for (const auto& [name, selector] : kSelectors)
     if (wrong & selector)
       return call.bad_argument(
-          operation + " does not take the query parameter " + std::string(name) + ".",
+          operation + " does not accept the query parameter " + std::string(name) + ".",
           std::string(name), *call.param(name));
   return s3_error(S3Code::kInvalidRequest);
 }
@@ -178,8 +178,8 @@ static Result<Route> match(Call& call, std::span<const Route> routes, const Aske
     return refuse_selector(call, wrong ? wrong : asked.selectors, std::string(near->operation));
   }
   if (other_method) return s3_error(S3Code::kMethodNotAllowed);
-  return call.bad_argument("The sub-resource does not exist here.", "ResourceType",
-                           std::string(asked.subresource));
+  return call.bad_argument("This resource does not support the requested sub-resource.",
+                           "ResourceType", std::string(asked.subresource));
 }
 
 // The routes of a bucket's settings share their names; the right tells them apart.
@@ -225,7 +225,7 @@ static Result<Route> look_up(Call& call) {
   bool reads = method == "GET" || method == "HEAD";
   if (!asked.unknown.empty() && !reads)
     return s3_error(S3Code::kNotImplemented,
-                    "The sub-resource ?" + std::string(asked.unknown) + " is not known.");
+                    "Unknown sub-resource ?" + std::string(asked.unknown) + ".");
   if (!call.key.empty()) return match(call, kObjectRoutes, asked);
   if (call.bucket_name.empty()) return match(call, kServiceRoutes, asked);
   const BucketSetting* setting = find_bucket_setting(asked.subresource);

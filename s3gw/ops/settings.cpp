@@ -75,8 +75,8 @@ static Kept parse_ownership(SettingPut& put, const XmlNode& root) {
   const XmlNode* rule = root.child("Rule");
   if (!rule || root.children.size() != 1 || !ownership_named(rule->value("ObjectOwnership")))
     return malformed_xml(
-        "OwnershipControls needs one Rule whose ObjectOwnership is BucketOwnerEnforced, "
-        "BucketOwnerPreferred or ObjectWriter.");
+        "OwnershipControls must contain exactly one Rule, with ObjectOwnership set to "
+        "BucketOwnerEnforced, BucketOwnerPreferred or ObjectWriter.");
   TRY(std::string kept,
       check_ownership(rule->value("ObjectOwnership"), put.bucket.acl, put.bucket.owner));
   return std::optional(std::move(kept));
@@ -129,8 +129,8 @@ static Kept parse_versioning(SettingPut& put, const XmlNode& root) {
   if (!versioning_named(status->text)) return malformed_xml("Status must be Enabled or Suspended.");
   if (put.bucket.consistency == Consistency::kAvailable)
     return s3_error(S3Code::kNotImplemented,
-                    "Versioning needs a strong bucket: this one is available, and keeps what loses "
-                    "to concurrent writes as versions of its own.");
+                    "Versioning requires a bucket with strong consistency. This bucket uses "
+                    "'available' consistency, which uses versions to preserve conflicting writes.");
   if (put.bucket.lock.enabled && status->text != versioning_name(Versioning::kEnabled))
     return s3_error(S3Code::kInvalidBucketState,
                     "An Object Lock configuration is present on this bucket, so the versioning "
@@ -153,7 +153,7 @@ static std::string show_versioning(std::string_view kept) {
 
 static Kept parse_tags(SettingPut&, const XmlNode& root) {
   const XmlNode* set = root.child("TagSet");
-  if (!set) return malformed_xml("Tagging needs a TagSet.");
+  if (!set) return malformed_xml("Tagging must contain a TagSet.");
   TRY(std::string kept, read_bucket_tags(*set));
   return std::optional(std::move(kept));
 }
@@ -327,7 +327,7 @@ ReplyTask put_bucket_setting(Call& call) {
   const BucketSetting& setting = *find_bucket_setting(call.route.subresource);
   CO_TRY(std::string body,
          co_await read_small_body(call.http, call.who, kXmlBodyBytesMax, call.runtime().cpu));
-  if (!setting.parse) co_return not_built("PUT of the sub-resource ?" + std::string(setting.name));
+  if (!setting.parse) co_return not_built("PUT on the sub-resource ?" + std::string(setting.name));
   if (body.empty()) co_return s3_error(S3Code::kMissingRequestBodyError);
   CO_TRY(XmlNode document, parse_xml(body));
   CO_TRY(std::optional<std::string> value, parse_sent(call, setting.name, document));

@@ -16,7 +16,7 @@ static Result<Tags> read_tags(const XmlNode& set, size_t most) {
   for (const XmlNode& node : set.children) {
     const XmlNode *key = node.child("Key"), *value = node.child("Value");
     if (node.name != "Tag" || !key || !value)
-      return malformed_xml("Each Tag needs a Key and a Value.");
+      return malformed_xml("Each Tag must contain a Key and a Value.");
     if (!tags.emplace(key->text, value->text).second)
       return s3_error(S3Code::kInvalidTag, "Cannot provide multiple Tags with the same key");
   }
@@ -28,7 +28,7 @@ Result<Tags> parse_object_tagging(std::string_view body) {
   TRY(XmlNode root, parse_xml(body));
   TRY_STATUS(check_shape(root, "Tagging(TagSet(Tag(Key Value)))"));
   const XmlNode* set = root.child("TagSet");
-  if (!set) return malformed_xml("Tagging needs a TagSet.");
+  if (!set) return malformed_xml("Tagging must contain a TagSet.");
   return read_tags(*set, kTagsOfObjectMax);
 }
 

@@ -48,7 +48,7 @@ static Result<WebsiteRule> read_routing_rule(const XmlNode& node) {
   WebsiteRule rule;
   const XmlNode* redirect = node.child("Redirect");
   if (node.name != "RoutingRule" || !redirect || redirect->children.empty())
-    return malformed_xml("Each RoutingRule needs a Redirect.");
+    return malformed_xml("Each RoutingRule must contain a Redirect.");
   TRY(rule.redirect, read_redirect(*redirect));
   const XmlNode* condition = node.child("Condition");
   if (!condition) return rule;
@@ -74,7 +74,8 @@ Result<Website> read_website(SettingPut& put, const XmlNode& root) {
           "RedirectAllRequestsTo cannot be provided in conjunction with other Routing "
           "Rules.");
     TRY(site.all, read_redirect(*all));
-    if (site.all->host.empty()) return malformed_xml("RedirectAllRequestsTo needs a HostName.");
+    if (site.all->host.empty())
+      return malformed_xml("RedirectAllRequestsTo must contain a HostName.");
     return site;
   }
   if (!index)
@@ -88,7 +89,7 @@ Result<Website> read_website(SettingPut& put, const XmlNode& root) {
                             site.index);
   if (error) {
     site.error = error->value("Key");
-    if (site.error.empty()) return malformed_xml("ErrorDocument needs a Key.");
+    if (site.error.empty()) return malformed_xml("ErrorDocument must contain a Key.");
   }
   if (!rules) return site;
   for (const XmlNode& node : rules->children) {

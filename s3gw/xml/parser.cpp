@@ -45,7 +45,7 @@ void on_start(void* user, const XML_Char* name, const XML_Char** attributes) {
   Builder& b = *static_cast<Builder*>(user);
   if (b.refused) return;
   if (b.path.size() >= kXmlDepthMax) return b.refuse("elements are nested too deeply");
-  if (++b.nodes > kXmlNodesMax) return b.refuse("there are too many elements");
+  if (++b.nodes > kXmlNodesMax) return b.refuse("too many elements");
   XmlNode* node = &b.root;
   if (!b.path.empty()) node = &b.path.back()->children.emplace_back();
   node->name = without_prefix(name);
@@ -81,7 +81,7 @@ struct ParserFree {
 Result<XmlNode> parse_xml(std::string_view body) {
   if (body.size() > kXmlBodyBytesMax) return s3_error(S3Code::kMaxMessageLengthExceeded);
   std::unique_ptr<std::remove_pointer_t<XML_Parser>, ParserFree> parser(XML_ParserCreate(nullptr));
-  if (!parser) return fail(ErrorCode::kOverloaded, "no memory for an XML parser");
+  if (!parser) return fail(ErrorCode::kOverloaded, "cannot create an XML parser: out of memory");
   Builder builder;
   builder.parser = parser.get();
   XML_SetUserData(parser.get(), &builder);
@@ -102,7 +102,7 @@ Result<XmlNode> parse_xml(std::string_view body) {
     place += ", in " + builder.path.back()->name;
   const char* why =
       builder.refused ? builder.refused : XML_ErrorString(XML_GetErrorCode(parser.get()));
-  return s3_error(S3Code::kMalformedXML, "The XML cannot be read at " + place + ": " + why + ".");
+  return s3_error(S3Code::kMalformedXML, "Invalid XML at " + place + ": " + why + ".");
 }
 
 }  // namespace covey

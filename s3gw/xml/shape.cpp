@@ -43,7 +43,7 @@ Status refuse(const XmlNode& node, const XmlNode& parent) {
   if (std::find(std::begin(kNotBuilt), std::end(kNotBuilt), node.name) != std::end(kNotBuilt))
     return s3_error(S3Code::kNotImplemented,
                     node.name + " is not implemented by this version of Covey.");
-  return malformed_xml("The element " + node.name + " is not known in " + parent.name + ".");
+  return malformed_xml("Unknown element " + node.name + " in " + parent.name + ".");
 }
 
 Status check_children(const XmlNode& parent, std::string_view shapes) {

@@ -59,13 +59,16 @@ void ActiveSegment::found_full() { full_until_ = runtime_.clock.after(kFullFor);
 Task<void> ActiveSegment::freed(size_t dir) {
   // Paid back at once: the next move may need it. Puts wait for it anyway.
   Status restored = co_await ballast_.restore(dir);
-  if (!restored) log_debug("{}: no ballast yet: {}", files_.dirs()[dir], restored.error().message);
+  if (!restored)
+    log_debug("{}: cannot recreate the reserve file yet: {}", files_.dirs()[dir],
+              restored.error().message);
   full_until_ = TimePoint();
 }
 
 Task<Status> ActiveSegment::ready(size_t payload_bytes, bool move) {
   if (!move && runtime_.clock.now() < full_until_)
-    co_return fail(ErrorCode::kNoSpace, "the data directories are full: delete or add space");
+    co_return fail(ErrorCode::kNoSpace,
+                   "the data directories are full; delete objects or add capacity");
   size_t needed = kDirectAlign + kRecordHeadBytesMax + payload_bytes + kRecordAlign;
   bool fits = id_ && files_.at(id_).file_bytes == Segment::kGrowing &&
               files_.at(id_).end + needed <= segment_bytes_;
@@ -95,7 +98,8 @@ Task<void> ActiveSegment::close() {
   // A file that went missing or was cut must not be filled up with zeros.
   if (segment.file_bytes != Segment::kGrowing) co_return;
   Status cut = co_await file->truncate(segment.end);
-  if (!cut) log_warn("a finished segment keeps its unused space: {}", to_string(cut.error()));
+  if (!cut)
+    log_warn("cannot release the unused space of a finished segment: {}", to_string(cut.error()));
 }
 
 // Whether another segment would. The ring limits what a data node gets, but not an arbiter.
@@ -124,7 +128,8 @@ Task<Status> ActiveSegment::next(bool move) {
     dirs.emplace_back(space ? space->free_bytes : 0, dir);
   }
   std::sort(dirs.rbegin(), dirs.rend());
-  Status made = fail(ErrorCode::kNoSpace, "the data directories are full: delete or add space");
+  Status made =
+      fail(ErrorCode::kNoSpace, "the data directories are full; delete objects or add capacity");
   for (const auto& [free_bytes, dir] : dirs) {
     Status tried;
     if (!move) tried = co_await ballast_.restore(dir);
@@ -170,7 +175,7 @@ Task<Status> ActiveSegment::make(size_t dir, bool of_ballast) {
     files_.remove(id);
     if (file) file->reset();
     Status removed = co_await runtime_.disk.remove(new_path);
-    if (!removed) log_debug("{} stays: {}", new_path, to_string(removed.error()));
+    if (!removed) log_debug("cannot remove {}: {}", new_path, to_string(removed.error()));
     co_return done;
   }
   id_ = id;

@@ -36,7 +36,7 @@ Status Arrivals::expect(const BlockKey& key, const NodeId& from) {
   }
   const std::optional<TimePoint> fetched = fetches_.taken_since(key);
   if (coming || (fetched && now - *fetched < kExpectedWithin))
-    return fail(ErrorCode::kConflict, "the block is on its way there from elsewhere");
+    return fail(ErrorCode::kConflict, "the block is already being transferred from another node");
   progress(key, from);
   if (sent = expected_.find(key); sent != expected_.end()) sent->second.offered = true;
   return {};

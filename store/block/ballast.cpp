@@ -25,14 +25,16 @@ Task<Status> Ballast::open(size_t dir, bool needed) {
   if (!needed) co_return Status();
   Status made = co_await restore(dir);
   if (!made.is(ErrorCode::kNoSpace)) co_return made;
-  log_warn("{}: no space for the ballast of {} MiB; no new blocks until compaction makes room",
-           dirs_[dir], bytes_ >> 20);
+  log_warn(
+      "{}: not enough space for the {} MiB reserve file; no new blocks will be stored until "
+      "compaction frees space",
+      dirs_[dir], bytes_ >> 20);
   co_return Status();
 }
 
 Task<Status> Ballast::restore(size_t dir) {
   if (there_[dir]) co_return Status();
-  if (busy_[dir]) co_return fail(ErrorCode::kNoSpace, "the ballast is being made");
+  if (busy_[dir]) co_return fail(ErrorCode::kNoSpace, "the reserve file is being created");
   busy_[dir] = true;
   std::string fresh = path(dir) + ".new";
   Status done;

@@ -73,7 +73,7 @@ Task<Result<Blob>> BlockCache::get(BlockKey key, uint32_t offset, uint32_t size,
          co_await memory_.acquire(kBlockBytes, runtime_.clock.after(allowed)));
   CO_TRY(const Blob block, co_await fetch_(key, runtime_.clock.after(allowed), sealed));
   if (offset + uint64_t{size} > block.size())
-    co_return fail(ErrorCode::kInvalid, "beyond the block's end");
+    co_return fail(ErrorCode::kInvalid, "read beyond the end of the block");
   usage_.fetched_bytes += block.size();
   co_await changing_.acquire();
   if (is_open_) (void)note(co_await keep(key, block));
@@ -145,7 +145,7 @@ Task<Status> BlockCache::list_files() {
 }
 
 Task<Status> BlockCache::remove_oldest() {
-  if (files_.empty()) co_return fail(ErrorCode::kNoSpace, "its disk is nearly full");
+  if (files_.empty()) co_return fail(ErrorCode::kNoSpace, "the cache disk is nearly full");
   const uint64_t file = files_.begin()->first, bytes = files_.begin()->second;
   files_.erase(file);
   usage_.used_bytes -= bytes, gone_bytes_ += bytes;

@@ -2,6 +2,7 @@
 
 #include <cstring>
 
+#include "base/core/human.h"
 #include "base/core/log.h"
 #include "store/block/block_loads.h"
 #include "store/block/block_rows.h"
@@ -59,7 +60,9 @@ void BlockDebts::recovered(BlockKey key) {
   WriteBatch batch;
   batch.put(debt_key(key), "");
   Status kept = kv_.write_unlogged(std::move(batch));
-  if (!kept) log_warn("a recovered block's copies are not checked: {}", to_string(kept.error()));
+  if (!kept)
+    log_warn("cannot schedule a check of the copies of a recovered block: {}",
+             to_string(kept.error()));
 }
 
 void BlockDebts::settled(const BlockMessage& message) {
@@ -123,7 +126,8 @@ void BlockDebts::pay(const BlockKey& key) {
   batch.erase(debt_key(key));
   young_.erase(hash_of(key.id));
   Status erased = kv_.write_unlogged(std::move(batch));
-  if (!erased) log_debug("an owed copy is kept for later: {}", to_string(erased.error()));
+  if (!erased)
+    log_debug("cannot remove a block from the delivery queue: {}", to_string(erased.error()));
 }
 
 Level BlockDebts::young() const { return {"blocks_young", young_.size(), kYoungMax, false}; }
@@ -135,7 +139,8 @@ Job BlockDebts::job() {
   copies.pause = every(kDebtsEvery);
   copies.progress = [this] {
     JobProgress progress;
-    if (count_ > 0) progress.doing = std::to_string(count_) + " blocks to check or bring to others";
+    if (count_ > 0)
+      progress.doing = human_count(count_, "block") + " to check or send to other nodes";
     return progress;
   };
   return copies;
@@ -236,7 +241,7 @@ Task<void> BlockDebts::settle(BlockKey key, Round& round, bool announce) {
     }
     Status brought = co_await transfer_.bring(key, node);
     if (brought) continue;
-    log_debug("{} does not take a block: {}", short_name(node), to_string(brought.error()));
+    log_debug("cannot send a block to {}: {}", short_name(node), to_string(brought.error()));
     if (!brought.is(ErrorCode::kConflict)) round.away.insert(node);
     all = false;
   }
@@ -248,7 +253,8 @@ Task<void> BlockDebts::settle(BlockKey key, Round& round, bool announce) {
     one.push_back(key);
     const Status dropped = co_await segments_.forget(std::move(one));
     if (!dropped) {
-      log_debug("a delivered copy is not dropped yet: {}", to_string(dropped.error()));
+      log_debug("cannot delete the local copy of a delivered block yet: {}",
+                to_string(dropped.error()));
       co_return;
     }
   }

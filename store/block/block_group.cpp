@@ -57,12 +57,12 @@ Result<std::vector<FetchedBlock>> decode_block_group(const PeerMessage& reply) {
     TRY(BlockMessage one, decode_block_message(r.bytes()));
     const uint64_t size = r.varint();
     if (!r.ok() || size > reply.body.size() - offset)
-      return fail(ErrorCode::kInvalid, "a group of blocks is truncated");
+      return fail(ErrorCode::kInvalid, "truncated block group");
     Blob payload = reply.body.slice(offset, size);
     offset += size;
     std::vector<uint32_t> crcs = chunk_crcs_of(payload.view());
     if (whole_crc(crcs, size) != one.crc)
-      return fail(ErrorCode::kUnavailable, "a block changed on its way");
+      return fail(ErrorCode::kUnavailable, "a block was corrupted in transit");
     blocks.push_back(
         {{one.home, one.id}, std::move(one.owner), std::move(payload), std::move(crcs)});
   }

@@ -24,7 +24,7 @@ Result<std::vector<BlockIndex::Listed>> list_places(Kv& kv, const SegmentFiles& 
   auto rows = kv.scan(std::move(begin), std::move(end));
   for (; rows->valid() && listed.size() < limit; rows->next()) {
     auto key = decode_block_row_key(rows->key());
-    if (!key) return fail(ErrorCode::kCorrupt, "a key of the block index does not decode");
+    if (!key) return fail(ErrorCode::kCorrupt, "cannot decode a block index key");
     TRY(BlockPlace place, decode_block_place(rows->value()));
     const Segment* segment = files.find(place.segment);
     const bool missing = !files.holds(place);
@@ -52,7 +52,7 @@ Result<BlockPlace> decode_block_place(std::string_view bytes) {
   place.start = r.u32();
   place.head_bytes = r.u32();
   place.payload_bytes = r.u32();
-  if (!r.done()) return fail(ErrorCode::kCorrupt, "a block's place does not decode");
+  if (!r.done()) return fail(ErrorCode::kCorrupt, "cannot decode a block location");
   return place;
 }
 
@@ -118,7 +118,7 @@ Task<Result<BlockIndex::Recounted>> BlockIndex::recount(size_t rows) {
   Recounted page;
   for (; row->valid() && rows > 0; row->next(), --rows) {
     auto key = decode_block_row_key(row->key());
-    if (!key) co_return fail(ErrorCode::kCorrupt, "a key of the block index does not decode");
+    if (!key) co_return fail(ErrorCode::kCorrupt, "cannot decode a block index key");
     CO_TRY(BlockPlace place, decode_block_place(row->value()));
     if (!files_.holds(place)) {
       page.missing.push_back(*key);
@@ -167,7 +167,7 @@ bool BlockIndex::has(const BlockKey& key, uint32_t count) const {
 // A row that cannot be read says nothing of the version, only that this node cannot take it.
 Status BlockIndex::may_be_named(VersionId version) const {
   TRY(std::optional<KvValue> row, kv_.get(refused_store_key(version)));
-  if (row) return fail(ErrorCode::kStale, "blocks of this version were reclaimed");
+  if (row) return fail(ErrorCode::kStale, "the blocks of this version have been reclaimed");
   return {};
 }
 
@@ -230,7 +230,7 @@ Task<Status> BlockIndex::drop(PartitionId home, VersionId version, RefusalTerm t
   auto rows = kv_.scan(std::move(begin), std::move(end));
   for (; rows->valid(); rows->next()) {
     auto key = decode_block_row_key(rows->key());
-    if (!key) co_return fail(ErrorCode::kCorrupt, "a key of the block index does not decode");
+    if (!key) co_return fail(ErrorCode::kCorrupt, "cannot decode a block index key");
     CO_TRY(BlockPlace place, decode_block_place(rows->value()));
     found.emplace_back(*key, place);
   }

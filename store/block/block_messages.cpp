@@ -92,7 +92,7 @@ Result<BlockMessage> decode_block_message(std::string_view bytes) {
       m.transfer = r.u64(), m.offset = r.u32(), m.size = r.u32(), m.background = r.u8() != 0;
       if (m.offset == 0) read_owner(r, m.owner, m.crc);
       if (m.size == 0 || m.size > kBlockBytesMax)
-        return fail(ErrorCode::kInvalid, "no block has this size");
+        return fail(ErrorCode::kInvalid, "invalid block size");
       break;
     case BlockMessageKind::kDropPieces: m.transfer = r.u64(); break;
     case BlockMessageKind::kGetPiece:
@@ -126,10 +126,10 @@ Result<BlockMessage> decode_block_message(std::string_view bytes) {
       m.epoch = r.u32();
       break;
     }
-    default: return fail(ErrorCode::kInvalid, "an unknown block message: upgrade this node");
+    default: return fail(ErrorCode::kInvalid, "unknown block message type; upgrade this node");
   }
   if (!r.done() || m.owner.key.size() > kObjectKeyBytesMax)
-    return fail(ErrorCode::kInvalid, "a block message does not decode");
+    return fail(ErrorCode::kInvalid, "cannot decode a block message");
   return m;
 }
 
@@ -154,7 +154,7 @@ Result<PieceAnswer> decode_piece_answer(std::string_view bytes) {
   const uint64_t block_bytes = r.varint();
   if (block_bytes > 0) read_owner(r, answer.owner, answer.crc);
   if (!r.done() || block_bytes > kBlockBytesMax || answer.owner.key.size() > kObjectKeyBytesMax)
-    return fail(ErrorCode::kInvalid, "the answer to a piece does not decode");
+    return fail(ErrorCode::kInvalid, "cannot decode a block transfer reply");
   answer.block_bytes = static_cast<uint32_t>(block_bytes);
   return answer;
 }
@@ -182,7 +182,7 @@ Result<BlockList> decode_block_list(std::string_view bytes) {
     uint32_t size = r.u32();
     list.items.push_back({id, size});
   }
-  if (!r.done()) return fail(ErrorCode::kInvalid, "a list of blocks does not decode");
+  if (!r.done()) return fail(ErrorCode::kInvalid, "cannot decode a block list");
   return list;
 }
 

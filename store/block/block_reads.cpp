@@ -67,7 +67,7 @@ Task<Result<Blob>> BlockReads::get(PartitionId home, BlockId id, uint32_t offset
     read = co_await read_elsewhere(home, std::move(message), ours, deadline);
   }
   if (read.is(ErrorCode::kNotFound) && !no_good_copy(local))
-    co_return fail(ErrorCode::kUnavailable, "the copy here cannot be read now");
+    co_return fail(ErrorCode::kUnavailable, "the local copy is temporarily unreadable");
   co_return read;
 }
 
@@ -99,7 +99,7 @@ Task<Result<Blob>> BlockReads::compute(BlockMessage message, Gather<Result<Blob>
   if (!block) co_return tl::unexpected<Error>(std::move(block).error());
   if (message.kind == BlockMessageKind::kFetch) co_return std::move(block->payload);
   if (message.offset + uint64_t{message.size} > block->payload.size())
-    co_return fail(ErrorCode::kInvalid, "beyond the block's end");
+    co_return fail(ErrorCode::kInvalid, "read beyond the end of the block");
   co_return part_of_block(block->payload, message.offset, message.size);
 }
 
@@ -198,8 +198,8 @@ Task<Result<Blob>> BlockReads::read_elsewhere(PartitionId home, BlockMessage mes
     late = runtime_.clock.now();
   }
   if (missing == nodes.size())
-    co_return fail(ErrorCode::kNotFound, "no replica has a good copy of this block");
-  co_return fail(ErrorCode::kUnavailable, "no replica with this block answered");
+    co_return fail(ErrorCode::kNotFound, "no replica has an intact copy of this block");
+  co_return fail(ErrorCode::kUnavailable, "no replica that has this block responded");
 }
 
 // How long nodes[asked] is waited for before the next one is asked as well.

@@ -131,7 +131,7 @@ Task<Result<PeerMessage>> BlockService::serve(NodeId from, PeerMessage request) 
     case BlockMessageKind::kGetPiece: co_return co_await pieces_.give(from, std::move(message));
     case BlockMessageKind::kForward:
       if (debts_.forward(key, message.size, from)) co_return reply;
-      co_return fail(ErrorCode::kOverloaded, "too many blocks wait to be forwarded");
+      co_return fail(ErrorCode::kOverloaded, "too many blocks are waiting to be forwarded");
     case BlockMessageKind::kGet: {
       CO_TRY(SegmentReader::Stored stored,
              co_await segments_.get(key, message.offset, message.size));
@@ -159,7 +159,7 @@ Task<Result<PeerMessage>> BlockService::serve(NodeId from, PeerMessage request) 
     case BlockMessageKind::kVerify: {
       co_await load_blocks(segments_.index(), message.home, message.ids);
       if (message.epoch != topology_.layout()->epoch)
-        co_return fail(ErrorCode::kStale, "this node has another layout");
+        co_return fail(ErrorCode::kStale, "this node has a different layout");
       CO_TRY(reply.head, co_await verify_copies(segments_, coverage_, message.home, message.ids));
       co_return reply;
     }
@@ -191,7 +191,7 @@ Task<Result<PeerMessage>> BlockService::serve(NodeId from, PeerMessage request) 
       co_return reply;
     }
   }
-  co_return fail(ErrorCode::kInvalid, "an unknown block message");
+  co_return fail(ErrorCode::kInvalid, "unknown block message type");
 }
 
 Task<Result<std::string>> BlockService::store_copy(BlockMessage put, Blob payload) {
@@ -199,7 +199,7 @@ Task<Result<std::string>> BlockService::store_copy(BlockMessage put, Blob payloa
   Arrivals::Storing storing(transfer_.arrivals(), key);
   put.chunk_crcs = chunk_crcs_of(payload.view());
   if (whole_crc(put.chunk_crcs, payload.size()) != put.crc)
-    co_return fail(ErrorCode::kCorrupt, "a block changed on its way");
+    co_return fail(ErrorCode::kCorrupt, "a block was corrupted in transit");
   const bool is_copy = transfer_.arrivals().was_offered(key);
   CO_TRY_STATUS(co_await debts_.put_here(std::move(put), std::move(payload), is_copy));
   std::string answer;
@@ -224,7 +224,7 @@ Result<std::string> BlockService::serve_list(const BlockMessage& message) {
   // Who has adopted an epoch keeps what comes later as a debt to its replicas; so a list and the
   // debts together are complete.
   if (message.epoch > topology_.layout()->epoch)
-    return fail(ErrorCode::kStale, "this node has not adopted that layout yet");
+    return fail(ErrorCode::kStale, "this node has not adopted the requested layout yet");
   size_t limit = std::min<size_t>(message.limit, kBlockIdsMax);
   BlockList list;
   if (message.kind == BlockMessageKind::kListCut) {

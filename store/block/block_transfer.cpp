@@ -29,7 +29,7 @@ Task<Result<std::vector<Holding>>> ask_of_each(Peers& peers, NodeId node, BlockM
   request.head = encode_block_message(message);
   CO_TRY(PeerMessage reply,
          co_await peers.call(node, PeerService::kBlock, std::move(request), deadline));
-  if (reply.head.size() != asked) co_return fail(ErrorCode::kInvalid, "an answer of wrong length");
+  if (reply.head.size() != asked) co_return fail(ErrorCode::kInvalid, "unexpected reply length");
   std::vector<Holding> answers;
   for (char c : reply.head) answers.push_back(static_cast<Holding>(c));
   co_return answers;
@@ -43,7 +43,8 @@ Task<Result<PeerMessage>> ask_about_no_block(Peers& peers, NodeId node, TimePoin
 
 Status covered_by(std::string_view answer) {
   if (answer.empty() || is_covered(static_cast<Holding>(answer[0]))) return {};
-  return fail(ErrorCode::kConflict, "the node still has to compute its share of a coded block");
+  return fail(ErrorCode::kConflict,
+              "the node has not yet computed its share of an erasure-coded block");
 }
 
 }  // namespace
@@ -144,7 +145,7 @@ Task<Result<Blob>> BlockTransfer::read(NodeId node, BlockMessage get, TimePoint 
   Reader r(reply.head);
   const uint32_t crc = r.u32();
   if (!r.done() || reply.body.size() != get.size || crc32c(reply.body.view()) != crc)
-    co_return fail(ErrorCode::kUnavailable, "a block changed on its way");
+    co_return fail(ErrorCode::kUnavailable, "a block was corrupted in transit");
   co_return std::move(reply.body);
 }
 
@@ -168,7 +169,7 @@ Task<Result<FetchedBlock>> BlockTransfer::fetch(NodeId from, BlockKey key, TimeP
   std::vector<uint32_t> crcs = chunk_crcs_of(reply.body.view());
   if (message.id != key.id || message.home != key.home ||
       whole_crc(crcs, reply.body.size()) != message.crc)
-    co_return fail(ErrorCode::kUnavailable, "a block changed on its way");
+    co_return fail(ErrorCode::kUnavailable, "a block was corrupted in transit");
   FetchedBlock fetched{key, std::move(message.owner), std::move(reply.body), std::move(crcs)};
   co_return fetched;
 }
@@ -205,7 +206,7 @@ Task<Status> BlockTransfer::bring(BlockKey key, NodeId node) {
   question.head = encode_block_message(ask);
   CO_TRY(PeerMessage held, co_await peers_.call(node, PeerService::kBlock, std::move(question),
                                                 runtime_.clock.after(kBringTimeout)));
-  if (held.head.size() != 1) co_return fail(ErrorCode::kInvalid, "an answer of wrong length");
+  if (held.head.size() != 1) co_return fail(ErrorCode::kInvalid, "unexpected reply length");
   if (static_cast<Holding>(held.head[0]) != Holding::kLacks) co_return covered_by(held.head);
   CO_TRY(auto record, co_await segments_.read_record(key));
   BlockMessage message;

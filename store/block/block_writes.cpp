@@ -223,7 +223,7 @@ Task<Status> BlockWrites::await_quorum(ReplicaSets sets, BlockMessage message, B
   TimePoint patience = runtime_.clock.after(kLaterAfter);
   TimePoint doubt = runtime_.clock.after(kDoubtAfter);
   Gather<Status> copies = delivery->copies;
-  Error last{ErrorCode::kUnavailable, "no replica answered", {}};
+  Error last{ErrorCode::kUnavailable, "no replica responded", {}};
   size_t seen = 0;  // of the answers
   auto enough = [&] {
     std::vector<NodeId> have = copies.who(succeeded);
@@ -263,7 +263,7 @@ Task<Status> BlockWrites::await_quorum(ReplicaSets sets, BlockMessage message, B
     bool answers =
         co_await quorum_answers(sets, copies.who(succeeded), {message.home, message.id}, delivery);
     if (answers) continue;
-    last.message = "too few of its replicas answer";
+    last.message = "too few replicas are responding";
     break;
   }
   if (enough()) co_return Status();
@@ -276,7 +276,7 @@ Task<Status> BlockWrites::await_quorum(ReplicaSets sets, BlockMessage message, B
   bool known = last.code == ErrorCode::kNoSpace || last.code == ErrorCode::kOverloaded ||
                last.code == ErrorCode::kStale;
   co_return fail(known ? last.code : ErrorCode::kUnavailable,
-                 "too few copies of a block could be written: " + last.message);
+                 "cannot write enough copies of a block: " + last.message);
 }
 
 // Whether the missing copies are on nodes that say that their disks are slow.
@@ -389,7 +389,8 @@ Task<void> BlockWrites::have_forwarded(std::vector<NodeId> have, BlockKey key, u
 static Task<void> drop_abandoned(SegmentStore& segments, PartitionId home, VersionId version) {
   co_await load_version(segments.index(), home, version);
   const Status dropped = co_await segments.drop(home, version);
-  if (!dropped) log_debug("blocks of a failed upload remain: {}", to_string(dropped.error()));
+  if (!dropped)
+    log_debug("cannot delete the blocks of a failed upload: {}", to_string(dropped.error()));
 }
 
 void BlockWrites::abandon(PartitionId home, VersionId version) {

@@ -117,7 +117,8 @@ Task<Status> Compaction::compact(uint64_t segment) {
   }
   // The copies that the walk has relied on may be among them.
   if (files_.changes() != changes)
-    co_return fail(ErrorCode::kUnavailable, "segment files went or came back meanwhile");
+    co_return fail(ErrorCode::kUnavailable,
+                   "segment files disappeared or reappeared during compaction");
   CO_TRY_STATUS(co_await remove_segment(segment));
   co_await tiers_.active(tiers_.of_dir(dir)).freed(dir);
   co_return Status();
@@ -187,7 +188,7 @@ Task<Status> Compaction::rescue(File& file, RecordWalk::Record record) {
   BlockIndex::remember(batch, key, place);
   CO_TRY_STATUS(kv_.write_unlogged(std::move(batch)));
   index_.unforget({{key, place}});
-  log_debug("block {} {} was found again in {}", key.id.version.hex(), key.id.index,
+  log_debug("recovered block {} {} from {}", key.id.version.hex(), key.id.index,
             SegmentFiles::name(place.segment));
   co_return Status();
 }

@@ -1,5 +1,6 @@
 #include "store/block/damaged_blocks.h"
 
+#include "base/core/human.h"
 #include "base/core/log.h"
 #include "store/block/block_loads.h"
 #include "store/block/block_rows.h"
@@ -19,7 +20,7 @@ DamagedBlocks::DamagedBlocks(Runtime runtime, Scope& scope, Kv& kv, SegmentFiles
 
 Status DamagedBlocks::set_aside(const BlockKey& key, const BlockPlace& place, const Error& error) {
   ++quarantined_;
-  log_error("block {} {} in {} is bad ({}); it will be fetched from another node",
+  log_error("block {} {} in {} is corrupt ({}); it will be fetched from another node",
             key.id.version.hex(), key.id.index, SegmentFiles::name(place.segment), error.message);
   WriteBatch batch;
   index_.forget(batch, key, place);
@@ -104,8 +105,10 @@ Task<Status> DamagedBlocks::set_all_aside(uint64_t segment) {
   }
   quarantined_ += lost;
   if (lost > 0)
-    log_error("{} records in {} have a bad head; their blocks will be fetched from other nodes",
-              lost, SegmentFiles::name(segment));
+    log_error(
+        "found {} with a corrupt header in {}; the affected blocks will be fetched from other "
+        "nodes",
+        human_count(lost, "record"), SegmentFiles::name(segment));
   co_return Status();
 }
 
@@ -118,9 +121,9 @@ Task<Result<uint64_t>> DamagedBlocks::report_missing() {
   }
   if (missing > 0)
     log_warn(
-        "the files of {} blocks are not in this node's data folders: the blocks that it needs are "
-        "fetched from other nodes, or used again when the files are back",
-        missing);
+        "segment files containing {} are missing from this node's data directories; required "
+        "blocks will be fetched from other nodes unless the files reappear",
+        human_count(missing, "block"));
   co_return missing;
 }
 

@@ -85,8 +85,8 @@ Task<Result<FetchedBlock>> PairRestorer::find(BlockKey key, bool only_live, Time
     const bool lacks_it = copy.is(ErrorCode::kNotFound) || copy.is(ErrorCode::kCorrupt);
     unsure = unsure || (!lacks_it && may_come_back(key.home, node));
   }
-  if (unsure) co_return fail(ErrorCode::kUnavailable, "no replica with this block answered");
-  co_return fail(ErrorCode::kNotFound, "no replica has a good copy of this block");
+  if (unsure) co_return fail(ErrorCode::kUnavailable, "no replica that has this block responded");
+  co_return fail(ErrorCode::kNotFound, "no replica has an intact copy of this block");
 }
 
 // One after the other: of a version that is not coded the first is missing, and nothing travels.
@@ -111,7 +111,8 @@ Task<Result<FetchedBlock>> PairRestorer::obtain(BlockKey key, TimePoint deadline
   const bool both_here = std::all_of(others.begin(), others.end(), [&](const BlockId& id) {
     return segments_.index().has({key.home, id});
   });
-  Result<FetchedBlock> copy = fail(ErrorCode::kUnavailable, "no replica was asked for this block");
+  Result<FetchedBlock> copy =
+      fail(ErrorCode::kUnavailable, "no replica was queried for this block");
   if (!both_here) copy = co_await find(key, true, deadline);
   if (copy) co_return copy;
   Result<FetchedBlock> computed = co_await compute(key, deadline);

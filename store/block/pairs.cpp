@@ -21,11 +21,12 @@ Result<Blob> data_block_of(uint8_t column, std::string_view xored, std::string_v
   const size_t room = xored.size() - std::min(xored.size(), kXorTrailerBytes);
   Reader entry(xored.substr(std::min(xored.size(), room + column * kXorEntryBytes)));
   const uint32_t size = entry.u32(), crc = entry.u32();
-  if (!entry.ok() || size > room) return fail(ErrorCode::kCorrupt, "an XOR block has a bad end");
+  if (!entry.ok() || size > room)
+    return fail(ErrorCode::kCorrupt, "invalid trailer in an XOR block");
   std::string block(xored.substr(0, size));
   xor_into(block.data(), other.substr(0, size));
   if (crc32c(block) != crc)
-    return fail(ErrorCode::kCorrupt, "a block that was computed fails its checksum");
+    return fail(ErrorCode::kCorrupt, "checksum mismatch in a reconstructed block");
   return Blob::own(std::move(block));
 }
 

@@ -41,14 +41,15 @@ Task<Result<PeerMessage>> PieceServer::take(NodeId from, BlockMessage message, B
   PeerMessage reply;
   if (message.background && !assemblies_.contains(name)) {
     // The sender asked before it began, but may have waited long for its line since.
-    if (segments_.index().has(key)) co_return fail(ErrorCode::kConflict, "the block has come");
+    if (segments_.index().has(key))
+      co_return fail(ErrorCode::kConflict, "the block has already been received");
     CO_TRY_STATUS(arrivals_.expect(key, from));
   }
   CO_TRY(const std::shared_ptr<Assembly> assembly, co_await assembly_of(name, message.size));
   const uint32_t offset = message.offset;
   if (assembly->missing > 0 && !assembly->pieces.contains(offset)) {
     if (offset + piece.size() > assembly->bytes.size() || piece.size() > assembly->missing)
-      co_return fail(ErrorCode::kInvalid, "a piece does not fit into its block");
+      co_return fail(ErrorCode::kInvalid, "a received piece exceeds the bounds of its block");
     assembly->last_piece = clock_.now();
     arrivals_.progress(key, from);
     assembly->pieces.insert(offset);
@@ -60,7 +61,8 @@ Task<Result<PeerMessage>> PieceServer::take(NodeId from, BlockMessage message, B
   if (assembly->missing == 0) {
     // Repeated pieces that waited for a stalled disk would use up this node's calls.
     if (!assembly->outcome)
-      co_return fail(ErrorCode::kUnknownOutcome, "the other node's disk has not stored the block");
+      co_return fail(ErrorCode::kUnknownOutcome,
+                     "the receiving node has not yet written the block to disk");
     CO_TRY(answer.put_answer, *assembly->outcome);
     answer.stored = true;
   }
@@ -92,7 +94,7 @@ void PieceServer::drop(const NodeId& from, uint64_t transfer) {
   const auto found = assemblies_.find({from, transfer});
   if (found != assemblies_.end() && found->second->missing > 0)
     end(found->first, *found->second,
-        fail(ErrorCode::kUnavailable, "the pieces of the block came too slowly"));
+        fail(ErrorCode::kUnavailable, "timed out waiting for the rest of the block"));
 }
 
 void PieceServer::forget_stale() {
@@ -110,7 +112,7 @@ Task<Result<PeerMessage>> PieceServer::give(NodeId to, BlockMessage message) {
   const TimePoint began = clock_.now();
   const BlockKey key{message.home, message.id};
   CO_TRY(const std::optional<BlockPlace> place, co_await read_place(segments_.index(), key));
-  if (!place) co_return fail(ErrorCode::kNotFound, "no such block here");
+  if (!place) co_return fail(ErrorCode::kNotFound, "block not found on this node");
   PieceAnswer answer;
   PeerMessage reply;
   answer.block_bytes = place->payload_bytes;

@@ -59,7 +59,7 @@ Task<Result<std::string>> PieceTransfer::send(NodeId node, BlockMessage put, Blo
   sending.message.kind = BlockMessageKind::kDropPieces;
   peers_.tell(node, PeerService::kBlock, encode_block_message(sending.message));
   if (!sent) co_return tl::unexpected<Error>(sent.error());
-  co_return fail(ErrorCode::kUnavailable, "the other node has lost pieces of the block");
+  co_return fail(ErrorCode::kUnavailable, "the receiving node lost part of the block");
 }
 
 // The receiver would otherwise start to fetch a block that waits here, and reject its pieces.
@@ -138,10 +138,10 @@ Task<Result<PieceTimes>> PieceTransfer::fetch_piece(Fetching& fetching, LinePiec
   if (fetching.message.whole) fetching.line.bytes = answer.block_bytes;
   const size_t total = fetching.line.bytes;
   if (fetching.first + total > answer.block_bytes)
-    co_return fail(ErrorCode::kInvalid, "beyond the block's end");
+    co_return fail(ErrorCode::kInvalid, "read beyond the end of the block");
   if (reply.body.size() != std::min(size, total - std::min(total, offset)) ||
       crc32c(reply.body.view()) != answer.crc)
-    co_return fail(ErrorCode::kUnavailable, "a block changed on its way");
+    co_return fail(ErrorCode::kUnavailable, "a block was corrupted in transit");
   if (at == 0) fetching.owner = std::move(answer.owner);
   fetching.bytes.resize(total);
   if (offset < total) fetching.bytes.replace(offset, reply.body.size(), reply.body.view());

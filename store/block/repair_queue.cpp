@@ -5,6 +5,7 @@
 
 #include "base/async/together.h"
 #include "base/core/codec.h"
+#include "base/core/human.h"
 #include "base/core/log.h"
 #include "store/block/block_loads.h"
 #include "store/block/block_rows.h"
@@ -55,7 +56,8 @@ void RepairQueue::add(const BlockKey& key) {
   WriteBatch batch;
   batch.put(row_of(key), std::move(now));
   Status kept = kv_.write_unlogged(std::move(batch));
-  if (!kept) log_warn("a repair waits for the next scrub: {}", to_string(kept.error()));
+  if (!kept)
+    log_warn("cannot queue a repair, deferring it to the next scrub: {}", to_string(kept.error()));
   ++size_;
 }
 
@@ -74,7 +76,8 @@ void RepairQueue::give_up(const std::vector<BlockKey>& keys) {
   for (const BlockKey& key : keys) batch.erase(row_of(key));
   size_ -= std::min<uint64_t>(size_, keys.size());
   Status erased = kv_.write_unlogged(std::move(batch));
-  if (!erased) log_debug("repairs are kept for later: {}", to_string(erased.error()));
+  if (!erased)
+    log_debug("cannot remove entries from the repair queue: {}", to_string(erased.error()));
 }
 
 Job RepairQueue::job() {
@@ -85,7 +88,7 @@ Job RepairQueue::job() {
   job.due = [this] { return fresh_ || runtime_.clock.now() >= all_at_; };
   job.progress = [this] {
     JobProgress progress;
-    if (size_ > 0) progress.doing = std::to_string(size_) + " blocks have no good copy here";
+    if (size_ > 0) progress.doing = human_count(size_, "block") + " waiting for repair";
     return progress;
   };
   return job;
@@ -130,7 +133,7 @@ Task<Result<FetchedBlock>> RepairQueue::find_copy(BlockKey key, Search& search) 
       search.source = node;
       co_return copy;
     }
-    log_debug("block {} {} is not repaired from {}: {}", key.id.version.hex(), key.id.index,
+    log_debug("cannot repair block {} {} from {}: {}", key.id.version.hex(), key.id.index,
               short_name(node), to_string(copy.error()));
     search.damaged += copy.is(ErrorCode::kCorrupt);
     if (!copy.is(ErrorCode::kNotFound)) continue;
@@ -139,11 +142,12 @@ Task<Result<FetchedBlock>> RepairQueue::find_copy(BlockKey key, Search& search) 
                                                  runtime_.clock.after(kFetchTimeout));
     if (refused && is_there(refused->front())) ++search.refusing;
   }
-  if (!coverage_.is_possible()) co_return fail(ErrorCode::kNotFound, "no replica has sent it");
+  if (!coverage_.is_possible())
+    co_return fail(ErrorCode::kNotFound, "no replica returned the block");
   const auto lost = co_await restorer_.lost_of(key.home, std::vector(1, key.id),
                                                runtime_.clock.after(kFetchTimeout));
   if (lost && !lost->empty())
-    co_return fail(ErrorCode::kNotFound, "two blocks of its pair are lost");
+    co_return fail(ErrorCode::kNotFound, "two blocks of its erasure-coded group are lost");
   co_return co_await restorer_.compute(key, runtime_.clock.after(2 * kFetchTimeout));
 }
 
@@ -181,16 +185,17 @@ Task<Status> RepairQueue::repair_one(BlockKey key) {
     may_come = !fetched.is(ErrorCode::kNotFound) && !fetched.is(ErrorCode::kCorrupt);
     if (fetched.value_or(false)) {
       ++repaired_;
-      log_info(
-          "block {} {} was {}", key.id.version.hex(), key.id.index,
-          search.source ? "repaired from " + short_name(*search.source) : "computed from its pair");
+      log_info("block {} {} was {}", key.id.version.hex(), key.id.index,
+               search.source ? "repaired from " + short_name(*search.source)
+                             : "reconstructed from its erasure-coded group");
     }
   }
   bool unchanged = replicas_of(topology_, key.home).all == replicas.all;
   if (!done && search.refusing > 0 && search.lacking == replicas.others.size() && unchanged) {
     done = true;
-    log_info("block {} {} is not repaired: no replica has it, and its version was given back",
-             key.id.version.hex(), key.id.index);
+    log_info(
+        "skipping the repair of block {} {}: no replica has it, and its version has been reclaimed",
+        key.id.version.hex(), key.id.index);
   }
   if (!done && !may_come && search.lacking + search.damaged == replicas.others.size() &&
       unchanged && on_lost) {
@@ -201,7 +206,8 @@ Task<Status> RepairQueue::repair_one(BlockKey key) {
     WriteBatch batch;
     batch.erase(row_of(key));
     Status erased = kv_.write_unlogged(std::move(batch));
-    if (!erased) log_debug("a repair is kept for later: {}", to_string(erased.error()));
+    if (!erased)
+      log_debug("cannot remove an entry from the repair queue: {}", to_string(erased.error()));
     if (size_ > 0) --size_;
   }
   co_return Status();

@@ -94,7 +94,7 @@ void SegmentFiles::set_missing(uint64_t segment) {
 
 void SegmentFiles::set_failed(size_t dir, const Error& error) {
   if (!failed_dirs_.emplace(dir, error.message).second) return;
-  log_error("the data folder {} is not used until the next start: {}", dirs_[dir], error.message);
+  log_error("data directory {} is disabled until the node restarts: {}", dirs_[dir], error.message);
   for (const auto& [id, segment] : segments_)
     if (segment.dir == dir) set_missing(id);
 }
@@ -102,7 +102,7 @@ void SegmentFiles::set_failed(size_t dir, const Error& error) {
 void SegmentFiles::set_unreadable(uint64_t segment, const Error& error) {
   if (!contains(segment)) return;
   if (!unreadable_.contains(segment))
-    log_error("{}; the blocks in this file count as missing", error.message);
+    log_error("{}; treating the blocks in this file as missing", error.message);
   set_missing(segment);
   unreadable_[segment] = error.message;
 }
@@ -139,7 +139,7 @@ Task<Result<std::shared_ptr<File>>> SegmentFiles::file(uint64_t segment) {
     co_return open_files_.front().second;
   }
   auto is_here = [&] { return contains(segment) && !at(segment).missing; };
-  if (!is_here()) co_return fail(ErrorCode::kNotFound, "the segment is gone");
+  if (!is_here()) co_return fail(ErrorCode::kNotFound, "segment not found");
   // Not for writing: ext4 becomes read-only after an error.
   auto asked = co_await disk_.open(path(segment), Disk::Open::kRead);
   if (asked.is(ErrorCode::kNotFound)) set_missing(segment);
@@ -148,7 +148,7 @@ Task<Result<std::shared_ptr<File>>> SegmentFiles::file(uint64_t segment) {
     set_unreadable(segment, asked.error());
   }
   CO_TRY(std::unique_ptr<File> opened, std::move(asked));
-  if (!is_here()) co_return fail(ErrorCode::kNotFound, "the segment is gone");
+  if (!is_here()) co_return fail(ErrorCode::kNotFound, "segment not found");
   keep_open(segment, std::move(opened));
   co_return open_files_.front().second;
 }

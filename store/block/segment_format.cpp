@@ -37,13 +37,13 @@ Result<uint64_t> decode_segment_header(std::string_view bytes) {
   bytes = bytes.substr(0, kSegmentHeaderBytes);
   Reader crc(bytes.substr(kSegmentHeaderBytes - 4));
   if (crc.u32() != crc32c(bytes.substr(0, kSegmentHeaderBytes - 4))) {
-    return fail(ErrorCode::kCorrupt, "a segment's header has a wrong checksum");
+    return fail(ErrorCode::kCorrupt, "checksum mismatch in a segment header");
   }
   Reader r(bytes.substr(8));
   uint32_t format = r.u32();
   if (format != kSegmentFormat) {
     return fail(ErrorCode::kInvalid,
-                "a segment of another format: it was written by another version of Covey");
+                "unsupported segment format: the file was written by a different version of Covey");
   }
   r.u32();
   return r.u64();
@@ -126,7 +126,7 @@ Status verify_chunks(const std::vector<uint32_t>& crcs, size_t first_chunk,
                      std::string_view chunks) {
   for (size_t at = 0, i = first_chunk; at < chunks.size(); at += kChunkBytes, ++i) {
     if (i >= crcs.size() || crc32c(chunks.substr(at, kChunkBytes)) != crcs[i]) {
-      return fail(ErrorCode::kCorrupt, "a block's checksum differs");
+      return fail(ErrorCode::kCorrupt, "block checksum mismatch");
     }
   }
   return {};

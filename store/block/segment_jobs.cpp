@@ -54,7 +54,7 @@ Job eviction_job(Runtime runtime, SegmentStore& segments) {
   job.pass = [&, runtime](Scope& scope) { return evict_all(runtime, scope, segments); };
   job.pause = every(kSegmentJobPause);
   job.progress = [&segments] {
-    return JobProgress{human_size(segments.slow_bytes()) + " are on slow disks"};
+    return JobProgress{human_size(segments.slow_bytes()) + " on slow disks"};
   };
   job.warns = true;
   return job;

@@ -18,9 +18,9 @@ Task<Result<SegmentReader::Stored>> SegmentReader::get(BlockKey key, uint32_t of
                                                        CheckedBy by) {
   for (int tries = 0;; ++tries) {
     CO_TRY(std::optional<BlockPlace> place, co_await read_place(index_, key));
-    if (!place) co_return fail(ErrorCode::kNotFound, "no such block here");
+    if (!place) co_return fail(ErrorCode::kNotFound, "block not found on this node");
     if (offset + static_cast<uint64_t>(size) > place->payload_bytes)
-      co_return fail(ErrorCode::kInvalid, "beyond the block's end");
+      co_return fail(ErrorCode::kInvalid, "read beyond the end of the block");
     if (files_.contains(place->segment)) files_.at(place->segment).was_read = true;
     Result<Blob> bytes = co_await read_at(*place, offset, size, by);
     if (bytes) co_return Stored{std::move(*bytes), place->payload_bytes};
@@ -35,9 +35,10 @@ Status SegmentReader::unreadable(const BlockKey& key, const BlockPlace& place, i
   if (error.code == ErrorCode::kIo && files_.unreadable().contains(place.segment))
     return fail(ErrorCode::kCorrupt, std::move(error.message));
   TRY(std::optional<BlockPlace> now, index_.find(key));
-  if (!now) return fail(ErrorCode::kNotFound, "no such block here");
+  if (!now) return fail(ErrorCode::kNotFound, "block not found on this node");
   if (*now != place && tries < kMovesMax) return {};
-  if (*now != place) return fail(ErrorCode::kUnavailable, "the block keeps moving");
+  if (*now != place)
+    return fail(ErrorCode::kUnavailable, "the block was moved repeatedly during the read");
   const bool read_failed = error.code == ErrorCode::kIo;
   const size_t dir = files_.at(place.segment).dir;
   if (read_failed) files_.note_read_error(dir);
@@ -57,7 +58,7 @@ Task<Result<Blob>> SegmentReader::read_at(BlockPlace place, uint32_t offset, uin
   const uint64_t payload = place.start + place.head_bytes;
   if (by == CheckedBy::kCaller) {
     CO_TRY(Blob unchecked, co_await file->read(payload + offset, size));
-    if (unchecked.size() != size) co_return fail(ErrorCode::kCorrupt, "a block ends too early");
+    if (unchecked.size() != size) co_return fail(ErrorCode::kCorrupt, "the block is truncated");
     co_return unchecked;
   }
   // The checksums end 4 bytes before the payload.
@@ -82,7 +83,7 @@ Task<Result<Blob>> SegmentReader::read_at(BlockPlace place, uint32_t offset, uin
   std::vector<uint32_t> values;
   for (size_t i = 0; i < chunks; ++i) values.push_back(r.u32());
   if (!r.ok() || data.size() != to - from)
-    co_return fail(ErrorCode::kCorrupt, "a block ends too early");
+    co_return fail(ErrorCode::kCorrupt, "the block is truncated");
   if (!SEEDED_BUG("block-crc-unchecked")) {
     CO_TRY_STATUS(verify_chunks(values, first_chunk, data.view()));
   }
@@ -91,7 +92,7 @@ Task<Result<Blob>> SegmentReader::read_at(BlockPlace place, uint32_t offset, uin
 
 Task<Result<RecordHead>> SegmentReader::head_of(BlockKey key) {
   CO_TRY(std::optional<BlockPlace> place, co_await read_place(index_, key));
-  if (!place) co_return fail(ErrorCode::kNotFound, "no such block here");
+  if (!place) co_return fail(ErrorCode::kNotFound, "block not found on this node");
   CO_TRY(std::shared_ptr<File> file, co_await files_.file(place->segment));
   const Result<Blob> bytes = co_await file->read(place->start, place->head_bytes);
   auto head = bytes ? decode_record_head(bytes->view(), place->segment) : std::nullopt;
@@ -106,12 +107,12 @@ Task<Result<std::pair<RecordHead, Blob>>> SegmentReader::record_at(BlockPlace pl
   size_t whole = static_cast<size_t>(place.record_bytes());
   CO_TRY(Blob bytes, co_await file->read_once(place.start, whole));
   auto head = decode_record_head(bytes.view().substr(0, place.head_bytes), place.segment);
-  if (!head) co_return fail(ErrorCode::kCorrupt, "a record's head is bad");
+  if (!head) co_return fail(ErrorCode::kCorrupt, "corrupt record header");
   if (head->id != key.id || head->home != key.home)
-    co_return fail(ErrorCode::kCorrupt, "another block's record");
+    co_return fail(ErrorCode::kCorrupt, "the record belongs to a different block");
   Blob payload = bytes.slice(place.head_bytes);
   if (bytes.size() != whole || payload.size() != head->payload_bytes)
-    co_return fail(ErrorCode::kCorrupt, "a block ends too early");
+    co_return fail(ErrorCode::kCorrupt, "the block is truncated");
   if (!SEEDED_BUG("block-crc-unchecked")) {
     CO_TRY_STATUS(verify_chunks(head->chunk_crcs, 0, payload.view()));
   }
@@ -121,7 +122,7 @@ Task<Result<std::pair<RecordHead, Blob>>> SegmentReader::record_at(BlockPlace pl
 Task<Result<std::pair<RecordHead, Blob>>> SegmentReader::read_record(BlockKey key) {
   for (int tries = 0;; ++tries) {
     CO_TRY(std::optional<BlockPlace> place, co_await read_place(index_, key));
-    if (!place) co_return fail(ErrorCode::kNotFound, "no such block here");
+    if (!place) co_return fail(ErrorCode::kNotFound, "block not found on this node");
     auto record = co_await record_at(*place, key);
     if (record) co_return std::move(*record);
     co_await load_block(index_, key);

@@ -4,6 +4,7 @@
 
 #include "base/async/together.h"
 #include "base/core/codec.h"
+#include "base/core/human.h"
 #include "base/core/log.h"
 #include "base/core/seeded_bug.h"
 #include "store/block/block_rows.h"
@@ -46,9 +47,9 @@ Task<Status> SegmentRecovery::run() {
       }
       const std::optional<uint64_t> id = SegmentFiles::id_of(name);
       if (!id) {
-        log_warn("{}/{} is not a segment; it is left alone", folder, name);
+        log_warn("ignoring {}/{}: not a segment file", folder, name);
       } else if (files_.contains(*id) && !files_.at(*id).missing) {
-        log_warn("{}/{} is left alone: {} has the same name", folder, name, files_.path(*id));
+        log_warn("ignoring {}/{}: {} has the same name", folder, name, files_.path(*id));
       } else {
         ids.push_back(*id);
       }
@@ -115,7 +116,7 @@ Status SegmentRecovery::read_rows() {
     segment.end = r.u64();
     segment.used = r.u64();
     segment.dead = r.u64();
-    if (!r.done()) return fail(ErrorCode::kCorrupt, "a segment's row does not decode");
+    if (!r.done()) return fail(ErrorCode::kCorrupt, "cannot decode a segment row");
   }
   return rows->status();
 }
@@ -130,7 +131,7 @@ Task<Status> SegmentRecovery::open_segments(std::vector<uint64_t> ids, size_t di
     if (!without_row.contains(id) && files_.at(id).end >= files_.at(id).file_bytes) continue;
     auto opened = co_await runtime_.disk.open(files_.path(id), Disk::Open::kReadWrite);
     if (opened.is(ErrorCode::kIo)) {
-      log_warn("{}; its newest blocks count as missing", opened.error().message);
+      log_warn("{}; treating the newest blocks in this file as missing", opened.error().message);
       if (without_row.contains(id)) files_.remove(id);  // else compaction would take it for empty
       continue;
     }
@@ -210,8 +211,8 @@ Task<Status> SegmentRecovery::scan(uint64_t id, File& file) {
   }
   if (holes > 0)
     log_warn(
-        "{}: {} places do not hold valid records; their blocks will be fetched from other nodes",
-        files_.path(id), holes);
+        "{}: found {} without valid records; the affected blocks will be fetched from other nodes",
+        files_.path(id), human_count(holes, "region"));
   // Sealed: nothing more to learn from it. What was reserved beyond its records is given back.
   Segment& segment = files_.at(id);
   // A file that has no valid record and is not this segment by its header stays as it is.
@@ -219,10 +220,11 @@ Task<Status> SegmentRecovery::scan(uint64_t id, File& file) {
   const bool is_foreign =
       segment.used == 0 && decode_segment_header(header.view()).value_or(0) != id;
   if (is_foreign)
-    log_warn("{} is not the segment that its name says; it is left alone", files_.path(id));
+    log_warn("ignoring {}: the segment header does not match the file name", files_.path(id));
   Status cut;
   if (!is_foreign) cut = co_await file.truncate(segment.end);
-  if (!cut) log_warn("{} keeps its unused space: {}", files_.path(id), to_string(cut.error()));
+  if (!cut)
+    log_warn("cannot release the unused space of {}: {}", files_.path(id), to_string(cut.error()));
   if (!SEEDED_BUG("block-recovered-unsynced")) {
     CO_TRY_STATUS(co_await file.sync());
   }

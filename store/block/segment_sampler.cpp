@@ -68,7 +68,7 @@ Task<Status> SegmentSampler::sample_segment(uint64_t segment, Sample& sample) {
   const Result<uint64_t> size = co_await written_size(segment, end, options_.segment_bytes, *file);
   if (size && *size < expected) {
     files_.set_missing(segment);  // SegmentWatch finds it again, with the size that it has now
-    sample.damage = path + " has lost records at its end";
+    sample.damage = path + " is truncated";
     co_return Status();
   }
   const uint64_t changes = files_.changes();
@@ -80,8 +80,9 @@ Task<Status> SegmentSampler::sample_segment(uint64_t segment, Sample& sample) {
     if (!found && !found.is(ErrorCode::kIo)) co_return tl::unexpected(std::move(found).error());
     if (!found && searches < kSampleSearchesMax) continue;
     if (found && (!is_counted || changes != files_.changes()))
-      co_return fail(ErrorCode::kUnavailable, "segment files have changed, and are being counted");
-    sample.damage = found ? path + " lacks records that were written to it" : found.error().message;
+      co_return fail(ErrorCode::kUnavailable, "segment files have changed and are being recounted");
+    sample.damage =
+        found ? path + " is missing records that were written to it" : found.error().message;
     co_return Status();
   }
 }
@@ -117,7 +118,7 @@ Task<Status> SegmentSampler::verify(BlockKey key, Sample& sample) {
   if (record || record.is(ErrorCode::kNotFound)) co_return Status();
   if (!record.is(ErrorCode::kIo) && !record.is(ErrorCode::kCorrupt))
     co_return tl::unexpected(std::move(record).error());
-  sample.damage = "a block cannot be read: " + record.error().message;
+  sample.damage = "cannot read a block: " + record.error().message;
   co_return Status();
 }
 

@@ -32,7 +32,7 @@ Task<Status> SegmentWriter::put(BlockKey key, BlockOwner owner, Blob payload, Wr
   CO_TRY_STATUS(co_await index_.fold_if_forgotten(key.id.version));
   CO_TRY_STATUS(index_.may_be_stored(key.id.version));
   if (waiting_.size() >= kWaitingMax)
-    co_return fail(ErrorCode::kOverloaded, "too many blocks wait for the disk");
+    co_return fail(ErrorCode::kOverloaded, "too many blocks are waiting to be written to disk");
   if (index_.has(key)) {  // sent twice: it is on the disk already
     co_return batch.empty() ? Status() : kv_.write_unlogged(std::move(batch));
   }
@@ -44,7 +44,7 @@ Task<Status> SegmentWriter::put(BlockKey key, BlockOwner owner, Blob payload, Wr
 Task<Status> SegmentWriter::make_room() {
   if (failed_) co_return fail(ErrorCode::kIo, "the disk failed");
   if (waiting_.size() >= kWaitingMax)
-    co_return fail(ErrorCode::kOverloaded, "too many blocks wait for the disk");
+    co_return fail(ErrorCode::kOverloaded, "too many blocks are waiting to be written to disk");
   Pending pending{};
   pending.only_room = true;
   co_return co_await append(pending);
@@ -63,7 +63,8 @@ Level SegmentWriter::waiting() const {
 }
 
 Task<Status> SegmentWriter::append(Pending& pending) {
-  if (closed_) co_return fail(ErrorCode::kUnavailable, "this node stops: it takes no more blocks");
+  if (closed_)
+    co_return fail(ErrorCode::kUnavailable, "this node is stopping and no longer accepts blocks");
   waiting_.push_back(&pending);
   if (!writing_) {
     writing_ = true;
@@ -72,7 +73,8 @@ Task<Status> SegmentWriter::append(Pending& pending) {
   co_await pending.done.wait();
   // The node goes on without a folder. To the callers, kNotFound would mean that the block is gone.
   if (pending.status.is(ErrorCode::kNotFound))
-    co_return fail(ErrorCode::kIo, "a data folder is missing: " + pending.status.error().message);
+    co_return fail(ErrorCode::kIo,
+                   "a data directory is missing: " + pending.status.error().message);
   co_return std::move(pending.status);
 }
 
@@ -195,7 +197,7 @@ Task<void> SegmentWriter::save_places() {
   while (unsaved_bytes_ >= kUnsavedSegments * options_.segment_bytes) {
     unsaved_bytes_ = 0;
     Status saved = co_await kv_.fold();
-    if (!saved) log_debug("the places of blocks are not saved: {}", to_string(saved.error()));
+    if (!saved) log_debug("cannot save block locations: {}", to_string(saved.error()));
   }
   saving_ = false;
 }
@@ -203,7 +205,7 @@ Task<void> SegmentWriter::save_places() {
 // Of a version that is refused only until its judge says more the blocks are kept.
 Status SegmentWriter::still_here(const BlockKey& key) {
   TRY(std::optional<BlockPlace> place, index_.find(key));
-  if (!place) return fail(ErrorCode::kStale, "the block was dropped");
+  if (!place) return fail(ErrorCode::kStale, "the block was deleted");
   return {};
 }
 
@@ -211,7 +213,7 @@ Status SegmentWriter::still_here(const BlockKey& key) {
 Status SegmentWriter::written_at(Pending& pending, const BlockPlace& place) {
   Segment& segment = files_.at(place.segment);
   if (segment.file_bytes != Segment::kGrowing)
-    return fail(ErrorCode::kIo, "the segment's file went missing during the write");
+    return fail(ErrorCode::kIo, "the segment file disappeared during the write");
   segment.used += place.record_bytes();
   segment.written = clock_.now();
   ++files_.activity(segment.dir).accesses;

@@ -144,14 +144,14 @@ Result<Blob> BodyCipher::open(std::string_view sealed, uint64_t first) const {
   const size_t tags = (sealed.size() + kStep - 1) / kStep * kCipherTagBytes;
   if (tags > sealed.size() ||
       (!sealed.empty() && sealed.size() % kStep <= kCipherTagBytes && sealed.size() % kStep != 0))
-    return fail(ErrorCode::kCorrupt, "an encrypted chunk is cut off");
+    return fail(ErrorCode::kCorrupt, "an encrypted chunk is truncated");
   const size_t size = sealed.size() - tags;
   auto plain = buffer(size);
   auto chunks = chunks_of(kind_, key_, false);
   for (unsigned char* to = plain.get(); !sealed.empty(); ++first) {
     std::string_view chunk = sealed.substr(0, kStep);
     if (!chunks->open(chunk, first, to))
-      return fail(ErrorCode::kCorrupt, "an encrypted chunk does not open with its key");
+      return fail(ErrorCode::kCorrupt, "cannot decrypt a chunk: authentication failed");
     to += chunk.size() - kCipherTagBytes;
     sealed.remove_prefix(chunk.size());
   }

@@ -44,7 +44,7 @@ void CipherChoice::choose(const LayoutState& layout) {
   if (chosen == cipher_) return;
   cipher_ = chosen;
   use_(chosen);
-  log_info("new objects get {}", explain(names));
+  log_info("encrypting new objects with {}", explain(names));
 }
 
 std::string CipherChoice::explain() const {
@@ -58,8 +58,9 @@ std::string CipherChoice::explain(const std::vector<std::string>& names) const {
   processors += names.empty()       ? "no data node or gateway is known to lack AES instructions"
                 : names.size() == 1 ? " has no AES instructions"
                                     : " have no AES instructions";
-  if (options_.set) return fmt::format("{}, as `encryption` says; {}", name, processors);
-  return fmt::format("{}, since {}", name, processors);
+  if (options_.set)
+    return fmt::format("{}, as configured by the `encryption` setting; {}", name, processors);
+  return fmt::format("{}, because {}", name, processors);
 }
 
 // This node counts for itself in any role, and before its row is written.

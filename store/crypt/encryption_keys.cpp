@@ -24,20 +24,21 @@ tl::unexpected<Error> not_opened(const std::string& name, const Error& why) {
   switch (why.code) {
     case ErrorCode::kCancelled: return tl::unexpected<Error>(why);
     case ErrorCode::kUnavailable:
-      told = "The key management service that opens the encryption key '" + name +
-             "' does not answer. Please try again later.";
+      told = "The key management service for the encryption key '" + name +
+             "' is not responding. Please try again later.";
       break;
     default:
-      told = "The key management service does not open the encryption key '" + name +
-             "'. Please ask whoever runs this store.";
+      told = "The key management service failed to decrypt the encryption key '" + name +
+             "'. Please contact your administrator.";
   }
   return fail(ErrorCode::kUnavailable, std::move(told), "ServiceUnavailable");
 }
 
 Status check_name(std::string_view name) {
   if (is_word(name, "/_-.", kKeyNameBytesMax)) return {};
-  return fail(ErrorCode::kInvalid,
-              "an encryption key's name has 1 to 256 letters, digits, '/', '_', '-' and '.'");
+  return fail(
+      ErrorCode::kInvalid,
+      "an encryption key name must consist of 1 to 256 letters, digits, '/', '_', '-' or '.'");
 }
 
 DataKey derived(std::string_view from, std::string_view purpose) {
@@ -126,11 +127,12 @@ Task<Result<std::string>> EncryptionKeys::outer_key(std::string id, std::string 
                                                     TimePoint deadline) {
   if (id.empty()) {
     if (!client_key.empty()) co_return client_key;
-    co_return fail(ErrorCode::kDenied, "the client's key is missing", "InvalidRequest");
+    co_return fail(ErrorCode::kDenied, "the customer-provided encryption key is missing",
+                   "InvalidRequest");
   }
   const KeyTable::Version* found = table_.version(id);
   if (!found)
-    co_return fail(ErrorCode::kDenied, "The encryption key of the object was deleted.",
+    co_return fail(ErrorCode::kDenied, "The object's encryption key has been deleted.",
                    "KMS.NotFoundException");
   CO_TRY_STATUS(table_.usable(found->name));
   if (found->service_key.empty()) co_return found->key;
@@ -164,7 +166,8 @@ Task<Result<BodyKey>> EncryptionKeys::open(rows::CipherMessage cipher, std::stri
   }
   CO_TRY(std::string outer, co_await outer_key(cipher.key(), std::move(client_key), deadline));
   auto kind = cipher_kind(cipher.algorithm());
-  if (!kind) co_return fail(ErrorCode::kCorrupt, "a body is encrypted in an unknown way");
+  if (!kind)
+    co_return fail(ErrorCode::kCorrupt, "the object is encrypted with an unknown algorithm");
   BodyKey body{*kind, {}};
   if (cipher.sealed_key().empty()) {
     body.key = derived(outer, version);
@@ -172,7 +175,7 @@ Task<Result<BodyKey>> EncryptionKeys::open(rows::CipherMessage cipher, std::stri
     co_return body;
   }
   auto key = open_key(cipher.sealed_key(), outer);
-  if (!key) co_return fail(ErrorCode::kCorrupt, "the key of a body does not open");
+  if (!key) co_return fail(ErrorCode::kCorrupt, "cannot decrypt the object's data key");
   body.key = *key;
   co_return body;
 }
@@ -233,14 +236,15 @@ Task<Result<std::string>> EncryptionKeys::sealed_by_service(std::string service_
   ServiceSealed sealed{std::move(service_key), made.sealed};
   CO_TRY(std::string opened, co_await service->open(std::move(sealed)));
   if (opened != made.key || opened.size() != kClusterKeyBytes)
-    co_return fail(ErrorCode::kUnavailable, "the key service opens another key than it has made");
+    co_return fail(ErrorCode::kUnavailable,
+                   "the key management service generated a key but did not decrypt it correctly");
   co_return std::move(made.sealed);
 }
 
 Task<Status> EncryptionKeys::known(std::string name, TimePoint deadline) {
   CO_TRY_STATUS(co_await tables_.confirm(deadline));
   if (!table_.find(name) && !(is_own_key(name) && !table_.newest(name).empty()))
-    co_return fail(ErrorCode::kNotFound, "there is no encryption key " + name);
+    co_return fail(ErrorCode::kNotFound, "no such encryption key: " + name);
   co_return Status();
 }
 
@@ -248,15 +252,17 @@ Task<Status> EncryptionKeys::may_create(std::string name, TimePoint deadline) {
   CO_TRY_STATUS(check_name(name));
   CO_TRY_STATUS(co_await tables_.confirm(deadline));
   if (table_.find(name) || is_own_key(name))
-    co_return fail(ErrorCode::kAlreadyExists, "there is an encryption key " + name);
+    co_return fail(ErrorCode::kAlreadyExists, "encryption key " + name + " already exists");
   if (table_.keys().size() >= kEncryptionKeysMax)
-    co_return fail(ErrorCode::kTooLarge, "there are 10,000 encryption keys: delete some");
+    co_return fail(
+        ErrorCode::kTooLarge,
+        "the limit of 10,000 encryption keys has been reached; delete unused keys first");
   co_return Status();
 }
 
 Task<Status> EncryptionKeys::create(std::string name, std::string key, TimePoint deadline) {
   if (!key.empty() && key.size() != kClusterKeyBytes)
-    co_return fail(ErrorCode::kInvalid, "an encryption key has 32 bytes");
+    co_return fail(ErrorCode::kInvalid, "an encryption key must be 32 bytes long");
   CO_TRY_STATUS(co_await may_create(name, deadline));
   if (key.empty()) {
     CO_TRY_STATUS(co_await add_random_version(name, std::string(), deadline));
@@ -287,7 +293,8 @@ Task<Status> EncryptionKeys::disable(std::string name, bool disabled, TimePoint 
   CO_TRY_STATUS(co_await known(name, deadline));
   const KeyTable::Key* key = table_.find(name);
   if (!key)
-    co_return fail(ErrorCode::kDenied, name + " is the cluster's own key: it cannot be disabled");
+    co_return fail(ErrorCode::kDenied,
+                   name + " is the cluster's built-in key and cannot be disabled");
   KeyTable::Key changed = *key;
   changed.disabled = disabled;
   co_return co_await table_.put(std::move(name), std::move(changed), deadline);
@@ -295,7 +302,8 @@ Task<Status> EncryptionKeys::disable(std::string name, bool disabled, TimePoint 
 
 Task<Status> EncryptionKeys::remove(std::string name, TimePoint deadline) {
   if (is_own_key(name))
-    co_return fail(ErrorCode::kDenied, name + " is the cluster's own key: it cannot be deleted");
+    co_return fail(ErrorCode::kDenied,
+                   name + " is the cluster's built-in key and cannot be deleted");
   CO_TRY_STATUS(co_await known(name, deadline));
   co_return co_await table_.remove(std::move(name), deadline);
 }

@@ -61,8 +61,7 @@ void KeyTable::reload_version(std::string id, std::string_view row_key) {
   }
   auto opened = sealer_.open(read.sealed(), id + read.name());
   if (!opened || (read.service_key().empty() && opened->plain.size() != kClusterKeyBytes)) {
-    log_error("a version of the encryption key {} was sealed under another cluster secret",
-              read.name());
+    log_error("cannot decrypt a version of encryption key {} with the cluster secret", read.name());
     return;
   }
   if (opened->under_other) to_reseal_.emplace(row_key);
@@ -141,8 +140,8 @@ Task<Status> KeyTable::add(std::string id, Version version, TimePoint deadline) 
   Status stored = co_await tables_.put(kTable, row_key, std::move(draft), deadline);
   if (stored.is(ErrorCode::kUnavailable))
     co_return fail(ErrorCode::kUnavailable,
-                   "too few nodes answered to store a new version of the encryption key " +
-                       version.name + ": try again when they return");
+                   "cannot store a new version of encryption key " + version.name +
+                       ": too few nodes responded; try again when more nodes are online");
   CO_TRY_STATUS(std::move(stored));
   // The newest one seals, also where this node's clock is behind that of who made the last.
   version.created = clock_.wall_now();

@@ -11,8 +11,8 @@ static constexpr int kRenewedAfterParts = 4;
 
 tl::unexpected<Error> no_key_service() {
   return fail(ErrorCode::kInvalid,
-              "this node knows no key management service: set kms_url in its covey.toml, then "
-              "restart it");
+              "no key management service is configured on this node; set kms_url in covey.toml and "
+              "restart the node");
 }
 
 void OpenedKeys::use(KeyService& service, Scope& scope, Duration keep) {
@@ -35,13 +35,13 @@ Task<Result<std::string>> OpenedKeys::open(std::string id, ServiceSealed from, T
   if (serves(*key)) co_return key->key;
   if (just_failed(key->why, key->failed)) co_return tl::unexpected<Error>(*key->why);
   if (just_failed(away_, away_at_)) co_return tl::unexpected<Error>(*away_);
-  if (scope_->stop_requested()) co_return fail(ErrorCode::kCancelled, "the node stops");
+  if (scope_->stop_requested()) co_return fail(ErrorCode::kCancelled, "this node is stopping");
   const std::shared_ptr<Event> over = question(key);
   const TimePoint until = std::min(deadline, clock_.after(kWaitMax));
   const bool in_time = co_await over->wait_until(clock_, until);
   if (serves(*key)) co_return key->key;
   if (in_time && key->why) co_return tl::unexpected<Error>(*key->why);
-  co_return fail(ErrorCode::kUnavailable, "the key service did not answer in time");
+  co_return fail(ErrorCode::kUnavailable, "timed out waiting for the key management service");
 }
 
 void OpenedKeys::forget(const std::string& id) { keys_.erase(id); }

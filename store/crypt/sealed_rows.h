@@ -57,7 +57,7 @@ class SealedRows : public SealedTable {
     if (!sure.is(ErrorCode::kUnavailable)) co_return sure;
     const std::string noun = kind_.noun;
     co_return fail(ErrorCode::kUnavailable,
-                   "too few nodes answer to know whether this node has all " + noun + "s");
+                   "too few nodes are responding to confirm that this node has all " + noun + "s");
   }
 
   // Adds the row, or replaces the one of its name. Errors: kInvalid (its name), kTooLarge (there
@@ -83,7 +83,7 @@ class SealedRows : public SealedTable {
       if (!done.is(ErrorCode::kConflict)) co_return done;
     }
     co_return fail(ErrorCode::kConflict,
-                   std::string("the ") + kind_.noun + " was changed at the same time; try again");
+                   std::string("the ") + kind_.noun + " was modified concurrently; try again");
   }
 
   void use_secrets(const std::vector<std::string>& cluster_secrets) final {
@@ -108,10 +108,10 @@ class SealedRows : public SealedTable {
     const std::string noun = kind_.noun;
     if (!is_row_name(row.name()))
       return fail(ErrorCode::kInvalid,
-                  "the name of each " + noun + " has 1 to 64 letters, digits, '-' and '_'");
+                  noun + " names must consist of 1 to 64 letters, digits, '-' or '_'");
     if (!find(row.name()) && rows_.size() >= kind_.most)
-      return fail(ErrorCode::kTooLarge, "a cluster has at most " + std::to_string(kind_.most) +
-                                            " " + noun + "s: remove one first");
+      return fail(ErrorCode::kTooLarge, "a cluster can have at most " + std::to_string(kind_.most) +
+                                            " " + noun + "s; remove one first");
     return sealer_.seal(row.SerializeAsString(), row.name());
   }
 
@@ -124,8 +124,7 @@ class SealedRows : public SealedTable {
     const auto opened = sealer_.open(*sealed, name);
     auto row = std::make_shared<Row>();
     if (!opened || !row->ParseFromString(opened->plain)) {
-      log_error("the {} {} was sealed under another cluster secret: add it again", kind_.noun,
-                name);
+      log_error("cannot decrypt {} {} with the cluster secret; add it again", kind_.noun, name);
       return;
     }
     if (opened->under_other) to_reseal_.insert(key);

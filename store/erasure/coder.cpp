@@ -93,7 +93,7 @@ Task<Result<uint64_t>> Coder::cut(PartitionId home, std::vector<Coding> codings,
     if (message.codings.empty()) co_return 0;
     CO_TRY(const std::string yes, co_await ask(node, message));
     if (yes.size() != message.codings.size())
-      co_return fail(ErrorCode::kInvalid, "an answer of wrong length");
+      co_return fail(ErrorCode::kInvalid, "unexpected reply length");
     size_t kept = 0;
     for (size_t i = 0; i < yes.size(); ++i)
       if (yes[i] == '1') message.codings[kept++] = message.codings[i];
@@ -161,7 +161,7 @@ Task<Status> Coder::undo(PartitionId home, Coding coding) {
   // Without the XOR blocks this node is covered only by both data blocks, and one may have gone.
   for (const uint8_t column : {0, 1})
     if (!blocks_.coverage().has_column(home, coding.version, coding.pairs, column))
-      co_return fail(ErrorCode::kStale, "a block has gone meanwhile");
+      co_return fail(ErrorCode::kStale, "a required block is no longer present");
   std::vector<BlockKey> xored;
   for (uint32_t pair = 0; pair < coding.pairs; ++pair)
     xored.push_back({home, block_of(coding.version, pair, kXorColumn)});

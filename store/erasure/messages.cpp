@@ -29,7 +29,7 @@ std::string encode_erasure_message(const ErasureMessage& message) {
 }
 
 Result<ErasureMessage> decode_erasure_message(std::string_view bytes) {
-  const auto malformed = fail(ErrorCode::kInvalid, "a message about forms does not decode");
+  const auto malformed = fail(ErrorCode::kInvalid, "cannot decode an erasure coding message");
   Reader r(bytes);
   ErasureMessage message;
   message.kind = static_cast<ErasureMessage::Kind>(r.u8());

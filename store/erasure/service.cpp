@@ -58,7 +58,7 @@ Task<Result<PeerMessage>> ErasureService::serve(NodeId, PeerMessage request) {
       co_return reply;
     }
   }
-  co_return fail(ErrorCode::kInvalid, "an unknown message about forms: upgrade this node");
+  co_return fail(ErrorCode::kInvalid, "unknown erasure coding message type; upgrade this node");
 }
 
 ErasureFigures ErasureService::figures() const {
@@ -83,10 +83,11 @@ JobProgress ErasureService::progress() const {
   const ErasureFigures now = figures();
   JobProgress progress;
   progress.paused = classes_.is_paused();
-  const std::pair<uint64_t, const char*> parts[] = {{now.freed_bytes, "freed by coding"},
-                                                    {now.to_free_bytes, "left to free"},
-                                                    {now.to_undo_bytes, "of copies to bring back"},
-                                                    {now.to_move_bytes, "to move to slow disks"}};
+  const std::pair<uint64_t, const char*> parts[] = {
+      {now.freed_bytes, "freed by erasure coding"},
+      {now.to_free_bytes, "left to free"},
+      {now.to_undo_bytes, "of full copies to restore"},
+      {now.to_move_bytes, "to move to slow disks"}};
   for (const auto& [bytes, what] : parts)
     if (bytes > 0)
       progress.doing +=
@@ -147,7 +148,7 @@ Task<Status> ErasureService::count_and_work() {
 // One version or partition must not hold up the others. Errors: kCancelled.
 Status ErasureService::note(Status done) {
   if (done || done.is(ErrorCode::kCancelled)) return done;
-  log_debug("a body keeps its form for now: {}", to_string(done.error()));
+  log_debug("postponing the conversion of an object's data: {}", to_string(done.error()));
   const bool needs_operator = done.is(ErrorCode::kNoSpace) || done.is(ErrorCode::kIo);
   if (needs_operator && failed_) failed_ = std::move(done);
   return {};
@@ -232,9 +233,9 @@ Task<Status> ErasureService::visit(PartitionId home, bool works) {
 
 std::string ErasureService::why_no_coding(PartitionId home) const {
   const auto state = deps_.topology.layout();
-  if (state->joint()) return "it waits until the layout has changed";
+  if (state->joint()) return "waiting for the layout change to finish";
   for (const NodeId& node : state->current.replicas(home))
-    if (!deps_.topology.alive(node)) return "it waits for node " + state->current.find(node)->name;
+    if (!deps_.topology.alive(node)) return "waiting for node " + state->current.find(node)->name;
   return {};
 }
 

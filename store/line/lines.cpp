@@ -123,17 +123,17 @@ Status Lines::check(const Running& running) const {
   const LineTransfer& transfer = running.transfer;
   const TimePoint now = clock_.now();
   if (scope_.stop_requested() || now >= stops_at_)
-    return fail(ErrorCode::kCancelled, "this node stops");
+    return fail(ErrorCode::kCancelled, "this node is stopping");
   if (transfer.is_wanted && !transfer.is_wanted())
-    return fail(ErrorCode::kCancelled, "the copy is not needed any more");
+    return fail(ErrorCode::kCancelled, "the copy is no longer needed");
   const Lane& lane = running.lane;
   if (now - running.began >= kTransferTimeMax)
-    return fail(ErrorCode::kTimeout,
-                "a block took too long on the line to node " + node_name(transfer.node));
+    return fail(ErrorCode::kTimeout, "a block transfer timed out on the network link to node " +
+                                         node_name(transfer.node));
   if (!lane.unanswered.empty() &&
       now - std::max({running.began, lane.answered, *lane.unanswered.begin()}) >= transfer.patience)
-    return fail(ErrorCode::kTimeout,
-                "nothing gets through on the line to node " + node_name(transfer.node));
+    return fail(ErrorCode::kTimeout, "no data is getting through on the network link to node " +
+                                         node_name(transfer.node));
   return {};
 }
 

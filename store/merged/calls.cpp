@@ -5,7 +5,7 @@
 namespace covey {
 namespace {
 
-constexpr const char* kStopping = "this node is stopping: ask another one";
+constexpr const char* kStopping = "this node is stopping; try another node";
 
 }  // namespace
 
@@ -77,7 +77,7 @@ Task<Result<MergedCalls::Gathered>> MergedCalls::gather(MergedRequest request, T
   Gathered gathered;
   if (scope_.stop_requested()) co_return fail(ErrorCode::kUnavailable, kStopping);
   if (scope_.running() >= kMergedCallsMax)
-    co_return fail(ErrorCode::kOverloaded, "too many requests are under way: try again");
+    co_return fail(ErrorCode::kOverloaded, "too many requests are in progress; try again");
   Replicas at = replicas_of(topology_, request.key.partition);
   TimePoint until = std::min(deadline, runtime_.clock.after(kMergedCall));
   MergedAnswers answers = ask_all(at.others, request, until);
@@ -101,7 +101,7 @@ Task<Result<MergedCalls::Gathered>> MergedCalls::gather(MergedRequest request, T
   if (scope_.stop_requested()) co_return fail(ErrorCode::kUnavailable, kStopping);
   for (const MergedAnswers::Answer& one : hints.answers())
     if (one.reply) gathered.replies.push_back(*one.reply);
-  if (gathered.replies.empty()) co_return fail(ErrorCode::kUnavailable, "no replica answers");
+  if (gathered.replies.empty()) co_return fail(ErrorCode::kUnavailable, "no replica is responding");
   co_return gathered;
 }
 

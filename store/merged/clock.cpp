@@ -23,8 +23,10 @@ void MergedClock::witness(const MergedRow& row) {
   if (top->stamp.wall_ms <= clock_.wall_now().ms + ahead) {
     hlc_.witness(top->stamp);
   } else if (ahead_++ == 0) {
-    log_warn("node {} wrote with a clock far ahead of this one's: set the clocks (ntp)",
-             node_name(top->stamp.node));
+    log_warn(
+        "received a write from node {} with a timestamp far ahead of the local clock; synchronize "
+        "the clocks with NTP",
+        node_name(top->stamp.node));
   }
 }
 

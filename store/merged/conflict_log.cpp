@@ -69,7 +69,7 @@ Result<std::vector<ConflictEvent>> ConflictLog::list(size_t limit) const {
     event.winner = VersionId::from_bytes(r.raw(VersionId::kSize)).value_or(VersionId{});
     event.loser = VersionId::from_bytes(r.raw(VersionId::kSize)).value_or(VersionId{});
     event.key = r.bytes();
-    if (!r.done()) return fail(ErrorCode::kCorrupt, "an event of a conflict does not decode");
+    if (!r.done()) return fail(ErrorCode::kCorrupt, "cannot decode a conflict log entry");
     events.push_back(std::move(event));
   }
   TRY_STATUS(rows->status());

@@ -25,8 +25,7 @@ Result<RegisterKey> key_of_hint(std::string_view hint) {
   RegisterKey key;
   key.partition = r.u16_be();
   key.table = static_cast<TableId>(r.u8());
-  if (!r.ok() || hint.size() < kPrefixBytes)
-    return fail(ErrorCode::kCorrupt, "the key of a hint is malformed");
+  if (!r.ok() || hint.size() < kPrefixBytes) return fail(ErrorCode::kCorrupt, "malformed hint key");
   key.key = r.rest();
   return key;
 }
@@ -42,10 +41,10 @@ std::string encode_hint(const Hint& hint) {
 
 Result<Hint> decode_hint(std::string_view bytes) {
   Reader r(bytes);
-  if (r.u8() != kHintFormat) return fail(ErrorCode::kCorrupt, "a hint of an unknown format");
+  if (r.u8() != kHintFormat) return fail(ErrorCode::kCorrupt, "unknown hint format");
   Hint hint;
   hint.actor = r.u64();
-  if (!r.ok()) return fail(ErrorCode::kCorrupt, "a hint is malformed");
+  if (!r.ok()) return fail(ErrorCode::kCorrupt, "malformed hint");
   TRY(hint.row, decode_merged(r.rest()));
   return hint;
 }

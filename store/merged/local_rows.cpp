@@ -54,7 +54,7 @@ Result<LocalRows::Known> LocalRows::known(const RegisterKey& key, const Replicas
       r.u8();
       uint64_t number = r.u64();
       auto node = NodeId::from_bytes(r.raw(NodeId::kSize));
-      if (!r.done()) return fail(ErrorCode::kCorrupt, "an actor does not decode");
+      if (!r.done()) return fail(ErrorCode::kCorrupt, "cannot decode a writer ID");
       // A store that was rebuilt may lack events of its actor; its node has another id then.
       if (node == self_) known.actor = number;
     }
@@ -107,7 +107,8 @@ Status LocalRows::store(const RegisterKey& key, const Replicas& at, const Merged
   }
   TRY(auto kept, kv_.get(hint_key(key)));
   if (!kept && hints_ >= kHintsMax)
-    return fail(ErrorCode::kOverloaded, "this node keeps as many hints for others as it may");
+    return fail(ErrorCode::kOverloaded,
+                "this node has reached its limit of hints (writes saved for unreachable nodes)");
   if (!kept) ++hints_;
   for (const Attachment& one : attachments)
     batch.put(attachment_store_key(key.partition, one.owner, one.suffix),
@@ -302,7 +303,8 @@ Task<Result<MergedReply>> LocalRows::answer(MergedRequest q) {
       }
       break;
     case MergedVerb::kReadAttachment: {
-      if (q.attachments.empty()) co_return fail(ErrorCode::kInvalid, "no attachment is named");
+      if (q.attachments.empty())
+        co_return fail(ErrorCode::kInvalid, "the request does not specify an attachment");
       const Attachment& one = q.attachments[0];
       CO_TRY(auto stored, kv_.get(attachment_store_key(q.key.partition, one.owner, one.suffix)));
       if (stored) reply.text = std::move(stored->bytes);
@@ -317,7 +319,7 @@ Task<Result<MergedReply>> LocalRows::answer(MergedRequest q) {
     }
     case MergedVerb::kReopen: batch.erase(closed_key(q.bucket)); break;
     case MergedVerb::kMutate:
-    default: co_return fail(ErrorCode::kInvalid, "an unknown request: upgrade this node");
+    default: co_return fail(ErrorCode::kInvalid, "unknown request type; upgrade this node");
   }
   // What another node is told is durable here.
   if (batch.empty()) {

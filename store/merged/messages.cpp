@@ -37,7 +37,7 @@ std::string encode_merged_request(const MergedRequest& q) {
 }
 
 Result<MergedRequest> decode_merged_request(std::string_view bytes) {
-  auto bad = [] { return fail(ErrorCode::kInvalid, "a request does not decode"); };
+  auto bad = [] { return fail(ErrorCode::kInvalid, "cannot decode a request"); };
   Reader r(bytes);
   if (r.u8() != kMessageFormat) return bad();
   MergedRequest q;
@@ -84,7 +84,7 @@ std::string encode_merged_reply(const MergedReply& reply) {
 }
 
 Result<MergedReply> decode_merged_reply(std::string_view bytes) {
-  auto bad = [] { return fail(ErrorCode::kInvalid, "an answer does not decode"); };
+  auto bad = [] { return fail(ErrorCode::kInvalid, "cannot decode a reply"); };
   Reader r(bytes);
   if (r.u8() != kMessageFormat) return bad();
   MergedReply reply;

@@ -20,14 +20,14 @@ Task<Result<MergedRow>> MergedRows::look_up(RegisterKey key, TimePoint deadline)
   }
   // A hint tells of a key; that there is none only a replica can tell.
   if (!seen.from_replica && row.context.empty())
-    co_return fail(ErrorCode::kUnavailable, "no replica of the key's partition answers");
+    co_return fail(ErrorCode::kUnavailable, "no replica of the key's partition is responding");
   co_return row;
 }
 
 Task<Result<ReadResult>> MergedRows::read(RegisterKey key, bool with_inline, Fence,
                                           TimePoint deadline) {
   const MergedTable* of = local_.table(key.table);
-  if (!of) co_return fail(ErrorCode::kInvalid, "not a table of available buckets");
+  if (!of) co_return fail(ErrorCode::kInvalid, "the table does not belong to an available bucket");
   PartitionId partition = key.partition;
   CO_TRY(MergedRow row, co_await look_up(std::move(key), deadline));
   ReadResult result;
@@ -51,7 +51,8 @@ Task<Result<MergedRows::Rows>> MergedRows::rows(RegisterKey begin, std::string e
   question.limit = limit;
   CO_TRY(MergedCalls::Gathered seen, co_await calls_.gather(std::move(question), deadline));
   if (!seen.from_replica)
-    co_return fail(ErrorCode::kUnavailable, "no replica of a part of the bucket answers");
+    co_return fail(ErrorCode::kUnavailable,
+                   "no replica of one of the bucket's partitions is responding");
   Rows found;
   std::string last;  // all answers tell of keys up to here
   std::map<std::string, MergedRow> joined;
@@ -167,7 +168,7 @@ Task<Result<std::string>> MergedRows::read_attachment(PartitionId partition, Ver
   }
   if (without.size() == at.all.size())
     co_return fail(ErrorCode::kNotFound, "no replica has the attachment");
-  co_return fail(ErrorCode::kUnavailable, "no replica that answered has the attachment");
+  co_return fail(ErrorCode::kUnavailable, "none of the responding replicas has the attachment");
 }
 
 // ---- deletion of a bucket
@@ -187,8 +188,8 @@ Task<Result<bool>> MergedRows::seal(BucketId bucket, TimePoint deadline) {
   }
   if (!live && !all)
     co_return fail(ErrorCode::kUnavailable,
-                   "an available bucket is deleted only while all nodes are up: one that is away "
-                   "may hold writes to it");
+                   "an available bucket can be deleted only while all nodes are online, because an "
+                   "offline node may have accepted writes to it");
   co_return !live;
 }
 

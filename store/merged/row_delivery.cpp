@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "base/core/human.h"
 #include "store/merged/hint_rows.h"
 
 namespace covey {
@@ -34,8 +35,8 @@ Job RowDelivery::job() {
   job.progress = [this] {
     JobProgress progress;
     if (local_.hints() + owed_count_ > 0)
-      progress.doing = fmt::format("{} rows of available buckets wait for their replicas",
-                                   local_.hints() + owed_count_);
+      progress.doing = fmt::format("{} of available buckets waiting for delivery to replicas",
+                                   human_count(local_.hints() + owed_count_, "row"));
     return progress;
   };
   return job;
@@ -114,7 +115,8 @@ Task<Status> RowDelivery::hand_over_one(std::string hint, RegisterKey key) {
       all = false;
   }
   if (!all || !at.sets.quorum(have))
-    co_return fail(ErrorCode::kUnavailable, "too few replicas answer to hand a row over");
+    co_return fail(ErrorCode::kUnavailable,
+                   "cannot hand over a row: too few replicas are responding");
   CO_TRY(auto now, kv_.get(hint));
   if (!now || now->bytes != kept->bytes) co_return Status();  // written meanwhile: again later
   WriteBatch batch;

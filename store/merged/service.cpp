@@ -76,7 +76,7 @@ Task<Status> MergedRows::spread(RegisterKey key, TimePoint deadline) {
   MergedAnswers answers = calls_.ask_all(at.others, request, until);
   co_await calls_.wait(answers, at, deadline);
   if (at.sets.quorum(calls_.heard(at, answers))) co_return Status();
-  co_return fail(ErrorCode::kUnavailable, "too few replicas answer");
+  co_return fail(ErrorCode::kUnavailable, "too few replicas are responding");
 }
 
 Task<Result<PeerMessage>> MergedRows::serve(NodeId from, PeerMessage message) {
@@ -87,7 +87,7 @@ Task<Result<PeerMessage>> MergedRows::serve(NodeId from, PeerMessage message) {
   MergedReply reply;
   if (request.verb == MergedVerb::kMutate) {
     if (!replicas_of(topology_, request.key.partition).self_in)
-      co_return fail(ErrorCode::kUnavailable, "this node is no replica of the partition");
+      co_return fail(ErrorCode::kUnavailable, "this node is not a replica of the partition");
     CO_TRY(reply.text, co_await writes_.serve(std::move(request)));
   } else {
     CO_TRY(reply, co_await local_.answer(std::move(request)));

@@ -6,7 +6,7 @@ namespace covey {
 
 Result<RegisterTable::Write> MergedTable::apply(const std::optional<std::string>&,
                                                 const Mutation&) const {
-  return fail(ErrorCode::kInvalid, "rows of available buckets take no proposals");
+  return fail(ErrorCode::kInvalid, "rows of available buckets do not accept proposals");
 }
 
 std::optional<std::pair<VersionId, std::string>> MergedTable::inline_attachment(

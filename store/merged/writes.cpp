@@ -56,13 +56,14 @@ Task<Result<std::string>> MergedWrites::mutate(RegisterKey key, Mutation mutatio
     // It may do it yet, any time later. Acknowledged by somebody else meanwhile, and replaced by a
     // write that saw it, it would then replace that one: so the client has to ask again.
     if (reply.is(ErrorCode::kTimeout))
-      co_return fail(ErrorCode::kUnavailable, "the replica that writes does not answer: try again");
+      co_return fail(ErrorCode::kUnavailable,
+                     "the replica handling the write is not responding; try again");
     bool next = reply.is(ErrorCode::kUnavailable) || reply.is(ErrorCode::kNoSpace) ||
                 reply.is(ErrorCode::kOverloaded);
     if (!next) co_return tl::unexpected<Error>(std::move(reply).error());
   }
   if (topology_.is_gateway())
-    co_return fail(ErrorCode::kUnavailable, "no replica of this key answers the gateway");
+    co_return fail(ErrorCode::kUnavailable, "no replica of this key is responding to the gateway");
   co_return co_await coordinate(std::move(key), std::move(mutation), deadline);
 }
 
@@ -73,7 +74,7 @@ Result<std::string> MergedWrites::change(const MergedTable& table, const Registe
   int64_t wall = runtime_.clock.wall_now().ms;
   if (!mutation.body.empty() && mutation.body[0] == kRemoveVersion) {
     auto version = VersionId::from_bytes(std::string_view(mutation.body).substr(1));
-    if (!version) return fail(ErrorCode::kInvalid, "a removal names no version");
+    if (!version) return fail(ErrorCode::kInvalid, "the delete request does not specify a version");
     (void)row.next_dot(actor, wall);
     row.remove([&version](const Sibling& one) { return one.version == *version; });
     return std::string();
@@ -102,7 +103,7 @@ Result<std::string> MergedWrites::change(const MergedTable& table, const Registe
 Task<Result<std::string>> MergedWrites::coordinate(RegisterKey key, Mutation mutation,
                                                    TimePoint deadline) {
   const MergedTable* of = local_.table(key.table);
-  if (!of) co_return fail(ErrorCode::kInvalid, "not a table of available buckets");
+  if (!of) co_return fail(ErrorCode::kInvalid, "the table does not belong to an available bucket");
   MergedRequest question;
   question.key = key;
   CO_TRY(MergedCalls::Gathered seen, co_await calls_.gather(std::move(question), deadline));
@@ -160,7 +161,7 @@ Task<Status> MergedWrites::deliver(RegisterKey key, std::string row,
   if (at.sets.quorum(have)) co_return Status();
   // Not that nobody else is there: this node no longer asks.
   if (calls_.stopping())
-    co_return fail(ErrorCode::kUnavailable, "this node is stopping: ask another one");
+    co_return fail(ErrorCode::kUnavailable, "this node is stopping; try another node");
   ++fewer_copies_;
   if (have.size() + (at.self_in ? 0 : 1) >= 2) co_return Status();
   // A second copy wherever there is room for one.
@@ -191,7 +192,7 @@ Task<Result<std::string>> MergedWrites::serve(MergedRequest request) {
   ServedRef served = at->second;
   if (!fresh) {
     (void)co_await served->done.wait_until(runtime_.clock, until);
-    if (!served->reply) co_return fail(ErrorCode::kTimeout, "the write is still under way");
+    if (!served->reply) co_return fail(ErrorCode::kTimeout, "the write is still in progress");
     co_return *served->reply;
   }
   served->began = now;

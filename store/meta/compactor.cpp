@@ -38,7 +38,7 @@ Job Compactor::job() {
   };
   job.progress = [this] {
     if (!running_) return JobProgress();
-    return JobProgress{"copies the metadata to a smaller file", copied_bytes_,
+    return JobProgress{"compacting the metadata file", copied_bytes_,
                        std::max(copied_bytes_, lmdb_.space().used_bytes), kCompactBytesPerSecond};
   };
   job.warns = true;
@@ -62,7 +62,7 @@ Task<Status> Compactor::pass(Scope& scope) {
   if (done.is(ErrorCode::kCorrupt)) troubles_.check();
   if (!done) co_return done.is(ErrorCode::kCancelled) ? Status() : done;
   const RowSpace after = lmdb_.space();
-  log_info("the metadata file was compacted from {} to {}",
+  log_info("compacted the metadata file from {} to {}",
            human_size(before.used_bytes + before.reusable_bytes),
            human_size(after.used_bytes + after.reusable_bytes));
   co_return Status();
@@ -72,7 +72,7 @@ Task<Status> Compactor::after_step(WorkBudget& budget, uint64_t copied_bytes) {
   CO_TRY_STATUS(co_await budget.rest(copied_bytes - std::exchange(copied_bytes_, copied_bytes)));
   // New rows may come faster than they are copied.
   if (const RowSpace now = lmdb_.space(); now.reusable_bytes < now.used_bytes / 2)
-    co_return fail(ErrorCode::kCancelled, "new rows have taken the unused room");
+    co_return fail(ErrorCode::kCancelled, "new rows have filled the unused space");
   co_return co_await check_room();
 }
 
@@ -82,10 +82,11 @@ Task<Status> Compactor::check_room() {
   const uint64_t wanted = rows.used_bytes - std::min(rows.used_bytes, copied_bytes_) +
                           snapshot_reserve(disk.total_bytes) + kCompactLeavesBytes;
   if (disk.free_bytes >= wanted) co_return Status();
-  co_return fail(ErrorCode::kNoSpace,
-                 fmt::format("{} has {} free. With {} there, its metadata file would shrink by {}",
-                             dir_, human_size(disk.free_bytes), human_size(wanted),
-                             human_size(rows.reusable_bytes)));
+  co_return fail(
+      ErrorCode::kNoSpace,
+      fmt::format(
+          "{} has {} free, but compaction requires {}; it would shrink the metadata file by {}",
+          dir_, human_size(disk.free_bytes), human_size(wanted), human_size(rows.reusable_bytes)));
 }
 
 }  // namespace covey

@@ -59,7 +59,8 @@ void Durability::wake() {
 void Durability::stop(const Error& error) {
   if (failed()) return;
   error_ = Error{ErrorCode::kIo, "the metadata disk failed: " + error.message};
-  log_error("metadata: {}; nothing more is acknowledged, the process must end", to_string(error));
+  log_error("metadata: {}; no further writes will be acknowledged, and the process must exit",
+            to_string(error));
   wake_later();
   on_failure_(*error_);
 }

@@ -17,7 +17,8 @@ constexpr uint64_t kVerifyStepsPerSecond = 32;
 
 Task<Result<KvSnapshot>> FoldedReads::snapshot(std::string path, uint64_t bytes_per_second) {
   if (running_ || closing_)
-    co_return fail(ErrorCode::kOverloaded, "another snapshot is being made: wait for it");
+    co_return fail(ErrorCode::kOverloaded,
+                   "another snapshot is in progress; wait for it to finish");
   running_ = true;
   auto done = co_await snapshot_now(std::move(path), bytes_per_second);
   running_ = false;
@@ -41,7 +42,7 @@ Task<Result<KvSnapshot>> FoldedReads::snapshot_now(std::string path, uint64_t by
 
 Task<Status> FoldedReads::verify(uint64_t bytes_per_second) {
   if (running_ || closing_)
-    co_return fail(ErrorCode::kOverloaded, "a snapshot is being made: wait for it");
+    co_return fail(ErrorCode::kOverloaded, "a snapshot is in progress; wait for it to finish");
   running_ = true;
   Status sound = co_await verify_now(bytes_per_second);
   running_ = false;
@@ -67,7 +68,7 @@ Task<Status> FoldedReads::verify_now(uint64_t bytes_per_second) {
       CO_TRY_STATUS(co_await budget.rest(bytes));
     }
     if (closing_ || durability_.failed() || target_.wants_cursors_back())
-      co_return fail(ErrorCode::kOverloaded, "the check of the metadata was interrupted");
+      co_return fail(ErrorCode::kOverloaded, "the metadata check was interrupted");
   }
   co_return Status();
 }

@@ -80,7 +80,7 @@ Task<Status> JournalArchive::add(File& file, std::string name, JournalHeader hea
   copy.reset();
   if (end && used != 0 && *end != used)
     end = fail(ErrorCode::kCorrupt,
-               fmt::format("{} is damaged at byte {}: it is not kept", name, *end));
+               fmt::format("cannot archive {}: the file is damaged at byte {}", name, *end));
   if (!end) {
     (void)co_await disk_.remove(fresh);
     co_return tl::unexpected<Error>(std::move(end).error());

@@ -215,7 +215,7 @@ Task<void> JournalFiles::remove_foreign() {
     std::string name = path;
     Status removed = co_await disk_.remove(std::move(path));
     if (!removed && !removed.is(ErrorCode::kNotFound))
-      log_warn("{} is not needed any more and stays: {}", name, to_string(removed.error()));
+      log_warn("cannot remove obsolete file {}: {}", name, to_string(removed.error()));
   }
 }
 

@@ -37,8 +37,8 @@ struct JournalOptions {
 
 // Of a damaged journal.
 inline constexpr std::string_view kRebuildAdvice =
-    "this node must not vote on what it may have forgotten: run `covey meta rebuild --node "
-    "--replace`, and it takes its place again under a new id";
+    "this node may have lost metadata and must not vote; run `covey meta rebuild --node --replace` "
+    "to rejoin the cluster under a new ID";
 
 struct JournalFile {
   std::string path;

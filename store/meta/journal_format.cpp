@@ -45,8 +45,9 @@ Result<std::optional<JournalHeader>> decode_journal_header(std::string_view sect
       crc != crc32c_extend(kCrc32cStart, sector.substr(0, kHeaderUsedBytes - 4)))
     return std::optional<JournalHeader>();
   if (format != kJournalFormat)
-    return fail(ErrorCode::kInvalid, "the journal has format " + std::to_string(format) +
-                                         ", this version knows 1: start the version that wrote it");
+    return fail(ErrorCode::kInvalid,
+                "the journal has format " + std::to_string(format) +
+                    ", but this version supports only format 1; run the version that wrote it");
   return std::optional<JournalHeader>(header);
 }
 

@@ -34,12 +34,14 @@ Status JournalRecovery::check_chain(std::optional<FoldPosition> position,
   if (options.keep_all && !open_one)
     return fail(
         ErrorCode::kCorrupt,
-        fmt::format("the open journal, with what was written last, is not in {}", options.dir));
+        fmt::format("the active journal file, which contains the latest writes, is missing from {}",
+                    options.dir));
   if (closed.empty() && position)
     return fail(
         ErrorCode::kCorrupt,
-        fmt::format("no journal file of generation {} or later in {} (is its disk mounted?); {}",
-                    first_needed, options.dir, kRebuildAdvice));
+        fmt::format(
+            "no journal file of generation {} or later was found in {} (is the disk mounted?); {}",
+            first_needed, options.dir, kRebuildAdvice));
   for (size_t i = 0; i < closed.size(); ++i) {
     if (closed[i].header.generation != first_needed + i)
       return fail(ErrorCode::kCorrupt,
@@ -55,15 +57,16 @@ Status JournalRecovery::settle_end(std::string_view bytes, size_t at, size_t i) 
   for (size_t later = at; later < bytes.size(); later += kJournalSectorBytes) {
     auto record = decode_record(bytes, later, file.header);
     if (record && record->first_sequence > last_sequence_)
-      return fail(ErrorCode::kCorrupt,
-                  fmt::format("{} is damaged at byte {}: acknowledged records follow at {}; {}",
-                              file.path, at, later, kRebuildAdvice));
+      return fail(
+          ErrorCode::kCorrupt,
+          fmt::format("{} is damaged at byte {}, and acknowledged records follow at byte {}; {}",
+                      file.path, at, later, kRebuildAdvice));
   }
   if (i + 1 < files_.closed().size() &&
       files_.closed()[i + 1].header.first_sequence > last_sequence_ + 1)
     return fail(
         ErrorCode::kCorrupt,
-        fmt::format("{} ends at sequence {}, the next file starts at {}; {}", file.path,
+        fmt::format("{} ends at sequence {}, but the next file starts at {}; {}", file.path,
                     last_sequence_, files_.closed()[i + 1].header.first_sequence, kRebuildAdvice));
   return {};
 }
@@ -82,9 +85,10 @@ Task<Status> JournalRecovery::replay_file(size_t i,
   CO_TRY(Blob blob, co_await file.file->read(0, file.file->size()));
   std::string_view bytes = blob.view();
   if (file.header.first_sequence > last_sequence_ + 1)
-    co_return fail(ErrorCode::kCorrupt,
-                   fmt::format("{} starts at sequence {}, but only {} is known; {}", file.path,
-                               file.header.first_sequence, last_sequence_, kRebuildAdvice));
+    co_return fail(
+        ErrorCode::kCorrupt,
+        fmt::format("{} starts at sequence {}, but the last known sequence is {}; {}", file.path,
+                    file.header.first_sequence, last_sequence_, kRebuildAdvice));
   size_t at = kJournalHeaderBytes;
   uint64_t expected = file.header.first_sequence;
   while (auto record = decode_record(bytes, at, file.header)) {

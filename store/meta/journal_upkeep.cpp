@@ -37,12 +37,12 @@ Task<void> JournalUpkeep::archive_closed() {
   co_await loop_.yield();
   while (files_.wants_archiving() && !durability_.failed()) {
     bool allowed = !may_archive_ || may_archive_();
-    Status kept = fail(ErrorCode::kNoSpace, "the data disk is short of space");
+    Status kept = fail(ErrorCode::kNoSpace, "the data disk is low on space");
     if (allowed) kept = co_await files_.archive_next();
     bool skip = !kept && !kept.is(ErrorCode::kIo);
     if (skip) {
       if (!std::exchange(skip_told_, true))
-        log_warn("a closed metadata journal is not kept for rebuilds: {}", kept.error().message);
+        log_warn("cannot archive a metadata journal file for rebuilds: {}", kept.error().message);
       files_.skip_archiving();
     } else if (!kept) {
       durability_.stop(kept.error());

@@ -36,9 +36,9 @@ JournalOptions journal_options(const KvOptions& options) {
 Status check_batch(const WriteBatch& batch) {
   for (const WriteBatch::Op& op : batch.ops()) {
     if (op.key.empty() || op.key.size() > kKvKeyBytesMax)
-      return fail(ErrorCode::kTooLarge, "a metadata key has 1 to 1200 bytes");
+      return fail(ErrorCode::kTooLarge, "a metadata key must be 1 to 1200 bytes long");
     if (op.value && op.value->size() > kKvValueBytesMax)
-      return fail(ErrorCode::kTooLarge, "a metadata value has at most 1 MiB");
+      return fail(ErrorCode::kTooLarge, "a metadata value must not exceed 1 MiB");
   }
   return {};
 }
@@ -141,23 +141,23 @@ Status KvStore::admit(const WriteBatch& batch, size_t bytes) const {
   using Share = WriteBatch::Share;
   const Share share = batch.reserve_share();
   if (queue_.bytes() + bytes > options_.waiting_bytes_max)
-    return fail(ErrorCode::kOverloaded, "too many metadata writes wait for the disk");
+    return fail(ErrorCode::kOverloaded, "too many metadata writes are waiting for the disk");
   size_t tables = rows_.bytes() + bytes;
   if (tables > options_.table_bytes_max + reserve_table_bytes(share))
     return rows_.no_space()
-               ? fail(ErrorCode::kNoSpace, "the metadata disk is full: free space on it")
-               : fail(ErrorCode::kOverloaded, "metadata is written faster than the disk takes it");
+               ? fail(ErrorCode::kNoSpace, "the metadata disk is full; free up space on it")
+               : fail(ErrorCode::kOverloaded, "the disk cannot keep up with metadata writes");
   bool roomy = share == Share::kAll ||
                (share == Share::kRepair ? target_.room_for_repair() : target_.roomy());
-  if (!roomy) return fail(ErrorCode::kNoSpace, "the metadata disk is full: free space on it");
+  if (!roomy) return fail(ErrorCode::kNoSpace, "the metadata disk is full; free up space on it");
   // A repair may take the last file: it is folded while there is room, which gives files back.
   size_t spares_kept = share < Share::kRepair ? 1 : 0;
   bool fits = queue_.padded() + journal_padded(bytes + kRecordHeaderBytes) + kJournalSectorBytes <=
               journal_.room();
   if (fits || files_.spares() > spares_kept) return {};
   return upkeep_.no_space() || rows_.no_space()
-             ? fail(ErrorCode::kNoSpace, "no room for the metadata journal: free space on its disk")
-             : fail(ErrorCode::kOverloaded, "the metadata journal waits for a fold");
+             ? fail(ErrorCode::kNoSpace, "the metadata journal's disk is full; free up space on it")
+             : fail(ErrorCode::kOverloaded, "the metadata journal is waiting for a checkpoint");
 }
 
 // What was refused may be taken later.

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/core/human.h"
 #include "base/core/limits.h"
 
 namespace covey {
@@ -26,9 +27,9 @@ LmdbCheck::LmdbCheck(std::shared_ptr<const LmdbFile> file)
 Status LmdbCheck::take(uint64_t page, uint64_t count, const char* as) {
   if (page < 2 || page > file_->state().last_page || count == 0 ||
       count > file_->state().last_page - page + 1)
-    return damaged(page, fmt::format("there is no such page, but it is named as {}", as));
+    return damaged(page, fmt::format("referenced as {}, but does not exist", as));
   for (uint64_t n = page; n < page + count && n < used_.size(); ++n) {
-    if (used_[n]) return damaged(n, fmt::format("it is used twice, here as {}", as));
+    if (used_[n]) return damaged(n, fmt::format("referenced twice, the second time as {}", as));
     used_[n] = true;
   }
   return {};
@@ -46,7 +47,7 @@ Status LmdbCheck::begin_tree() {
   floor_.clear();
   if (said.root == LmdbTree::kNoPage) return {};
   if (said.depth == 0 || said.depth > kLmdbTreeLevelsMax)
-    return damaged(said.root, "its tree has no possible depth");
+    return damaged(said.root, "invalid tree depth");
   return enter(said.root);
 }
 
@@ -57,8 +58,9 @@ Status LmdbCheck::end_tree() {
   if (said.entries != found.entries || said.branches != found.branches ||
       said.leaves != found.leaves || said.overflows != found.overflows || said.depth != found.depth)
     return fail(ErrorCode::kCorrupt,
-                fmt::format("{} has {} rows on {} pages where {} on {} were written", file_->name(),
-                            found.entries, found.branches + found.leaves + found.overflows,
+                fmt::format("{} has {} on {}, expected {} on {}", file_->name(),
+                            human_count(found.entries, "row"),
+                            human_count(found.branches + found.leaves + found.overflows, "page"),
                             said.entries, said.branches + said.leaves + said.overflows));
   if (tree.kind == Kind::kRows) found_.rows += found.entries;
   trees_.erase(trees_.begin());
@@ -68,13 +70,13 @@ Status LmdbCheck::end_tree() {
 
 Status LmdbCheck::enter(uint64_t page) {
   Tree& tree = trees_.front();
-  TRY_STATUS(take(page, 1, "a page of a tree"));
+  TRY_STATUS(take(page, 1, "a tree page"));
   TRY(LmdbPage read, file_->page(page, stack_.size() + 1 == tree.said.depth));
   ++found_.pages;
   found_.bytes += read.bytes.size();
   for (size_t i = read.leaf ? 0 : 1; tree.kind == Kind::kFree && i < read.nodes; ++i)
     if (read.node(i).key.size() != sizeof(uint64_t))
-      return damaged(page, "a key of the free list has another length");
+      return damaged(page, "invalid key length in the free list");
   ++(read.leaf ? tree.found.leaves : tree.found.branches);
   if (!read.leaf) file_->prefetch(read, 0, read.nodes);
   stack_.push_back({std::move(read)});
@@ -89,7 +91,7 @@ Status LmdbCheck::descend(Frame& frame) {
   if (i > 0) {
     bool low =
         (!last_.empty() && !before(last_, to.key)) || (!floor_.empty() && before(to.key, floor_));
-    if (low) return damaged(frame.number, "its keys are out of order");
+    if (low) return damaged(frame.number, "keys are out of order");
     floor_ = to.key;
   }
   return enter(to.size);
@@ -100,7 +102,7 @@ Status LmdbCheck::check_leaf(const Frame& frame) {
     const LmdbNode here = frame.node(i);
     if ((!last_.empty() && !before(last_, here.key)) ||
         (!floor_.empty() && before(here.key, floor_)) || here.key.empty())
-      return damaged(frame.number, "its keys are out of order");
+      return damaged(frame.number, "keys are out of order");
     last_ = here.key;
     ++trees_.front().found.entries;
     TRY_STATUS(check_entry(frame, here));
@@ -112,7 +114,7 @@ Result<std::string_view> LmdbCheck::value_of(const Frame& frame, const LmdbNode&
   if (!(node.flags & LmdbNode::kLongValue)) return node.value;
   TRY(const uint64_t page, file_->long_value_at(frame, node));
   TRY(const uint32_t pages, file_->read_long_value(page, node.size, overflow_));
-  TRY_STATUS(take(page, pages, "a long value"));
+  TRY_STATUS(take(page, pages, "an overflow page"));
   trees_.front().found.overflows += pages;
   found_.pages += pages;
   found_.bytes += pages * file_->state().page_bytes;
@@ -123,21 +125,21 @@ Status LmdbCheck::check_entry(const Frame& frame, const LmdbNode& node) {
   const Kind kind = trees_.front().kind;
   if (kind == Kind::kMain) return add_database(frame, node);
   if ((node.flags & ~LmdbNode::kLongValue) != 0)
-    return damaged(frame.number, "a row is of another kind");
+    return damaged(frame.number, "unexpected row type");
   TRY(std::string_view value, value_of(frame, node));
   if (kind == Kind::kFree) return check_free(frame, value);
   if (!row_intact(trees_.front().rows, node.key, value))
-    return damaged(frame.number, "the checksum of a row does not match");
+    return damaged(frame.number, "row checksum mismatch");
   return {};
 }
 
 Status LmdbCheck::check_free(const Frame& frame, std::string_view list) {
   uint64_t count = list.size() < 8 ? LmdbTree::kNoPage : load_native<uint64_t>(list.data());
-  if (count > list.size() / 8 - 1) return damaged(frame.number, "a list of free pages is cut");
+  if (count > list.size() / 8 - 1) return damaged(frame.number, "the free page list is truncated");
   uint64_t above = LmdbTree::kNoPage;
   for (uint64_t i = 1; i <= count; ++i) {
     uint64_t page = load_native<uint64_t>(list.data() + 8 * i);
-    if (page >= above) return damaged(frame.number, "a list of free pages is out of order");
+    if (page >= above) return damaged(frame.number, "the free page list is out of order");
     above = page;
     TRY_STATUS(take(page, 1, "a free page"));
   }
@@ -146,9 +148,9 @@ Status LmdbCheck::check_free(const Frame& frame, std::string_view list) {
 
 Status LmdbCheck::add_database(const Frame& frame, const LmdbNode& node) {
   if (node.flags != LmdbNode::kDatabase || node.value.size() != LmdbTree::kBytes)
-    return damaged(frame.number, "a database's record is of another kind");
+    return damaged(frame.number, "invalid database record");
   const LmdbTree db = LmdbTree::parse(node.value.data());
-  if (db.flags != 0) return damaged(frame.number, "a database is of another kind");
+  if (db.flags != 0) return damaged(frame.number, "unexpected database flags");
   RowKind kind;
   if (node.key == "rows")
     kind = RowKind::kRoot;
@@ -157,7 +159,7 @@ Status LmdbCheck::add_database(const Frame& frame, const LmdbNode& node) {
   else if (node.key == "meta")
     kind = RowKind::kMeta;
   else
-    return damaged(frame.number, "it names a database that there is not");
+    return damaged(frame.number, "reference to an unknown database");
   trees_.push_back({Kind::kRows, db, kind});
   return {};
 }

@@ -7,6 +7,7 @@
 #include <filesystem>
 #include <utility>
 
+#include "base/core/human.h"
 #include "base/os/mounts.h"
 #include "store/meta/lmdb_cursor.h"
 #include "store/meta/lmdb_env.h"
@@ -59,8 +60,9 @@ Result<std::unique_ptr<Lmdb>> LmdbCompaction::open_copy(uint64_t map_bytes) cons
   const std::string& file = lmdb_.file_;
   std::error_code error;
   if (std::filesystem::is_symlink(file, error) || mount_of(standing(file)).point == standing(file))
-    return fail(ErrorCode::kInvalid,
-                file + " cannot be replaced by a smaller file: link or mount its folder instead");
+    return fail(ErrorCode::kInvalid, file +
+                                         " cannot be compacted because it is a symbolic link or "
+                                         "mount point; link or mount its directory instead");
   remove_copy_of(file);
   return Lmdb::open(file + kCopyEnding, {.map_bytes = map_bytes}, lmdb_.writer_);
 }
@@ -87,7 +89,7 @@ Task<Status> LmdbCompaction::copy_all(AfterStep after_step) {
 Task<Result<LmdbCompaction::Step>> LmdbCompaction::copy_some() {
   if (!followed_) co_return tl::unexpected<Error>(followed_.error());
   CO_TRY(const std::optional<FoldPosition> position, lmdb_.position());
-  if (!position) co_return fail(ErrorCode::kOverloaded, "no metadata has been folded yet");
+  if (!position) co_return fail(ErrorCode::kOverloaded, "no metadata has been checkpointed yet");
   CO_TRY(LmdbReader reader, lmdb_.readers_->acquire());
   auto rows = std::make_shared<MemTable>();
   auto from = std::make_unique<LmdbCursor>(lmdb_, std::move(reader), [] {});
@@ -119,8 +121,8 @@ Status LmdbCompaction::compare_counts() {
   const uint64_t copied = copy->map.rows.entries + copy->map.longs.entries;
   if (copied == counted) return {};
   return fail(ErrorCode::kCorrupt,
-              fmt::format("{} has {} rows, but {} were found in it: covey repair start",
-                          lmdb_.file_, counted, copied));
+              fmt::format("{} should have {}, but the scan found {}; run `covey repair start`",
+                          lmdb_.file_, human_count(counted, "row"), copied));
 }
 
 // Both files have the same rows and position, so a power cut may leave either.

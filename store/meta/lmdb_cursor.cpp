@@ -98,8 +98,7 @@ void LmdbCursor::settle(size_t level, int rc, std::string_view rest) {
     if (avoids_disk_ && !lmdb_.residency_.check_value(reader_.shared->map, kind_at(level), lmdb_key,
                                                       stored, walks_))
       return stop_at(row_is_cold().value());
-    if (!row_intact(kind_at(level), lmdb_key, stored))
-      return corrupt("its checksum does not match");
+    if (!row_intact(kind_at(level), lmdb_key, stored)) return corrupt("checksum mismatch");
     if (level == 0 && !last_.empty() && lmdb_key <= last_) return corrupt("a page is out of order");
     if (level == 0) last_ = lmdb_key;
     std::string_view chunk = lmdb_key.substr(name_space_[level].size());
@@ -116,7 +115,7 @@ void LmdbCursor::settle(size_t level, int rc, std::string_view rest) {
       return;
     }
     if (value_.size() != kNamespaceBytes || level + 1 == kKeyLevels)
-      return corrupt("it is malformed");
+      return corrupt("malformed value");
     rest = rest.starts_with(chunk) ? rest.substr(chunk.size()) : std::string_view();
     prefix_bytes_[level] = prefix_.size();
     prefix_.append(chunk);

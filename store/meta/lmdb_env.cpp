@@ -34,7 +34,8 @@ Status make_folder(const std::string& folder) {
     parents.push_back(missing.parent_path());
   std::error_code error;
   std::filesystem::create_directories(folder, error);
-  if (error) return fail(ErrorCode::kIo, "cannot make " + folder + ": " + error.message());
+  if (error)
+    return fail(ErrorCode::kIo, "cannot create directory " + folder + ": " + error.message());
   for (const auto& parent : parents) {
     TRY_STATUS(sync_folder(parent));
   }
@@ -53,12 +54,14 @@ Status check_format(const std::string& file, MDB_txn* txn, MDB_dbi meta) {
   }
   TRY_STATUS(lmdb_error(rc, "reading the format"));
   if (!row_intact(RowKind::kMeta, kFormatKey, view_of(data)))
-    return row_corrupt(kFormatKey, "its checksum does not match");
+    return row_corrupt(kFormatKey, "checksum mismatch");
   uint32_t format = Reader(view_of(data).substr(kRowCrcBytes)).u32();
   if (format != kMetadataFormat)
-    return fail(ErrorCode::kInvalid, fmt::format("{} has format {}, this version knows {}: start "
-                                                 "the version that wrote it",
-                                                 file, format, kMetadataFormat));
+    return fail(
+        ErrorCode::kInvalid,
+        fmt::format(
+            "{} has format {}, but this version supports format {}; run the version that wrote it",
+            file, format, kMetadataFormat));
   return {};
 }
 

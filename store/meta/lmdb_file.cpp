@@ -66,8 +66,8 @@ Status LmdbFile::read(char* to, uint64_t bytes, uint64_t at) const {
     if (n < 0 && errno == EINTR) continue;
     if (n <= 0)
       return fail(ErrorCode::kCorrupt,
-                  fmt::format("{} cannot be read at byte {}: {}", name_, at + done,
-                              n < 0 ? std::strerror(errno) : "it ends before"));
+                  fmt::format("cannot read {} at byte {}: {}", name_, at + done,
+                              n < 0 ? std::strerror(errno) : "unexpected end of file"));
     done += static_cast<uint64_t>(n);
   }
   return {};
@@ -90,7 +90,7 @@ Result<LmdbFile::State> LmdbFile::read_state(uint64_t at, size_t number) const {
   TRY_STATUS(read(bytes, sizeof bytes, at));
   const char* body = bytes + kLmdbPageHeaderBytes;
   if (load_native<uint16_t>(bytes + 10) != kMetaPage || load_native<uint32_t>(body) != kLmdbMagic)
-    return damaged(number, "this is no meta page");
+    return damaged(number, "not a meta page");
   State meta;
   meta.version = load_native<uint32_t>(body + 4);
   meta.page_bytes = load_native<uint32_t>(body + 24);  // stands in the free list's record
@@ -100,10 +100,10 @@ Result<LmdbFile::State> LmdbFile::read_state(uint64_t at, size_t number) const {
   meta.transaction = load_native<uint64_t>(body + 24 + 2 * LmdbTree::kBytes + 8);
   if (!std::has_single_bit(meta.page_bytes) || meta.page_bytes < kPageBytesMin ||
       meta.page_bytes > kPageBytesMax)
-    return damaged(number, "its page size is none");
+    return damaged(number, "invalid page size");
   // Transaction n is written to meta page n mod 2; a new file has number 0 on both.
   if (meta.transaction != 0 && meta.transaction % 2 != number)
-    return damaged(number, "its transaction stands on the wrong page");
+    return damaged(number, "the transaction is recorded on the wrong meta page");
   return meta;
 }
 
@@ -115,11 +115,13 @@ Status LmdbFile::open_file(std::optional<uint64_t> transaction) {
                 fmt::format("cannot open {}: {}", name_, std::strerror(errno)));
   TRY(State first, read_state(0, 0));
   TRY(State second, read_state(first.page_bytes, 1));
-  if (first.version != second.version) return damaged(1, "its version is another one");
+  if (first.version != second.version) return damaged(1, "the meta pages have different versions");
   if (first.version != kDataVersion)
-    return fail(ErrorCode::kInvalid,
-                fmt::format("{} is of another LMDB: start the version that wrote it", name_));
-  if (first.page_bytes != second.page_bytes) return damaged(1, "its page size is another one");
+    return fail(
+        ErrorCode::kInvalid,
+        fmt::format("{} uses an unsupported LMDB format; run the version that wrote it", name_));
+  if (first.page_bytes != second.page_bytes)
+    return damaged(1, "the meta pages have different page sizes");
   state_ = first.transaction < second.transaction ? second : first;
   if (transaction) {
     state_ = *transaction % 2 == 0 ? first : second;
@@ -128,13 +130,13 @@ Status LmdbFile::open_file(std::optional<uint64_t> transaction) {
   } else if (first.transaction + 1 != second.transaction &&
              second.transaction + 1 != first.transaction &&
              first.transaction + second.transaction != 0) {
-    return damaged(0, "the meta pages are of transactions that do not follow each other");
+    return damaged(0, "the meta pages have non-consecutive transaction IDs");
   }
   pages_ = (static_cast<uint64_t>(about.st_size) + state_.page_bytes - 1) / state_.page_bytes;
   if (state_.last_page >= pages_ + kUnwrittenPagesMax)
-    return damaged(0, "it names pages beyond the end of the file");
+    return damaged(0, "reference to pages beyond the end of the file");
   if ((state_.free.flags & ~kNoSubdir) != kIntegerKey || state_.main.flags != 0)
-    return damaged(0, "its databases are of another kind");
+    return damaged(0, "unexpected database flags");
   return {};
 }
 
@@ -156,16 +158,16 @@ void LmdbFile::prefetch(const LmdbPage& branch, size_t first_node, size_t count)
 }
 
 Result<LmdbPage> LmdbFile::page(uint64_t number, bool leaf) const {
-  if (number < 2 || number > state_.last_page) return damaged(number, "there is no such page");
+  if (number < 2 || number > state_.last_page) return damaged(number, "no such page");
   LmdbPage page{number, std::vector<char>(state_.page_bytes), 0, leaf};
   TRY_STATUS(read(page.bytes.data(), state_.page_bytes, number * state_.page_bytes));
   const char* header = page.bytes.data();
   const auto lower = load_native<uint16_t>(header + 12), upper = load_native<uint16_t>(header + 14);
-  if (load_native<uint64_t>(header) != number) return damaged(number, "it bears another number");
+  if (load_native<uint64_t>(header) != number) return damaged(number, "page number mismatch");
   if (load_native<uint16_t>(header + 10) != (leaf ? kLeaf : kBranch))
-    return damaged(number, "it is of another kind");
+    return damaged(number, "unexpected page type");
   if (lower <= kLmdbPageHeaderBytes || lower % 2 != 0 || lower > upper || upper > state_.page_bytes)
-    return damaged(number, "its bounds are impossible");
+    return damaged(number, "invalid page bounds");
   page.nodes = lmdb_node_count(header);
   TRY_STATUS(check_nodes(page));
   return page;
@@ -179,20 +181,21 @@ Status LmdbFile::check_nodes(const LmdbPage& page) const {
   for (size_t i = 0; i < page.nodes; ++i) {
     const size_t at = lmdb_node_offset(page.bytes.data(), i);
     if (at < upper || at + kLmdbNodeHeaderBytes > page.bytes.size())
-      return damaged(page.number, "a row stands outside of its page");
+      return damaged(page.number, "a row is outside the page bounds");
     const LmdbNode node = page.node(i);
     const uint64_t bytes = kLmdbNodeHeaderBytes + node.key.size() + node.value.size();
     if (bytes > page.bytes.size() - at)
-      return damaged(page.number, "a row is longer than its page");
+      return damaged(page.number, "a row extends beyond the end of the page");
     spans.emplace_back(at, at + even(bytes));
   }
   std::sort(spans.begin(), spans.end());
   size_t end = upper;
   for (const auto& [begins, ends] : spans) {
-    if (begins != end) return damaged(page.number, "its rows overlap or leave a gap");
+    if (begins != end) return damaged(page.number, "rows overlap or are not contiguous");
     end = ends;
   }
-  if (end != page.bytes.size()) return damaged(page.number, "its rows do not fill it");
+  if (end != page.bytes.size())
+    return damaged(page.number, "the last row does not end at the end of the page");
   return {};
 }
 
@@ -200,7 +203,7 @@ Result<uint64_t> LmdbFile::long_value_at(const LmdbPage& page, const LmdbNode& n
   const auto first = load_native<uint64_t>(node.value.data());
   if (first >= pages_ ||
       (kLmdbPageHeaderBytes - 1 + node.size) / state_.page_bytes >= pages_ - first)
-    return damaged(page.number, "a value stands beyond the file's end");
+    return damaged(page.number, "a value extends beyond the end of the file");
   return first;
 }
 
@@ -213,7 +216,7 @@ Result<uint32_t> LmdbFile::read_long_value(uint64_t first_page, uint64_t bytes,
       load_native<uint16_t>(header + 10) != kOverflow ||
       pages < (kLmdbPageHeaderBytes - 1 + bytes) / state_.page_bytes + 1 ||
       first_page + pages - 1 > state_.last_page)
-    return damaged(first_page, "it is not the long value that it should be");
+    return damaged(first_page, "invalid overflow page header");
   value.resize(bytes);
   TRY_STATUS(read(value.data(), bytes, first_page * state_.page_bytes + kLmdbPageHeaderBytes));
   return pages;

@@ -76,7 +76,7 @@ Result<std::string> LmdbPaths::check(RowKind kind, std::string_view lmdb_key, Re
 Result<std::string> LmdbPaths::check_around(Path path, std::string_view key, Reason reason) {
   if (path.tree.root == LmdbTree::kNoPage && path.tree.entries == 0) return std::string();
   if (path.tree.depth == 0 || path.tree.depth > kLmdbTreeLevelsMax)
-    return file_->damaged(path.tree.root, "its tree has no possible depth");
+    return file_->damaged(path.tree.root, "invalid tree depth");
   while (path.turns.size() < path.tree.depth) {
     TRY_STATUS(descend(path));
     path.turns.back().at = place_of(*path.turns.back().page, key);
@@ -132,7 +132,7 @@ Result<std::shared_ptr<const LmdbPage>> LmdbPaths::sound_page(const Path& path, 
     return kept->second;
   lock.unlock();
   if (number < outline_.other_pages.size() && outline_.other_pages[number])
-    return file_->damaged(number, "it is used twice, here as a page of a tree");
+    return file_->damaged(number, "referenced twice, the second time as a tree page");
   TRY_STATUS(may_read(path, number, file_->state().page_bytes));
   TRY(LmdbPage page, file_->page(number, leaf));
   TRY_STATUS(check_rows(path.kind, page));
@@ -147,14 +147,14 @@ Status LmdbPaths::check_rows(RowKind kind, const LmdbPage& page) const {
   for (size_t i = first_key(page); i < page.nodes; ++i) {
     const LmdbNode node = page.node(i);
     if (node.key <= std::exchange(last, node.key))
-      return file_->damaged(page.number, "its keys are out of order");
+      return file_->damaged(page.number, "keys are out of order");
     if (!page.leaf) continue;
     if (node.flags == LmdbNode::kLongValue) {
       TRY(const uint64_t first, file_->long_value_at(page, node));
       if (outline_.other_pages[first])
-        return file_->damaged(first, "it is used twice, here as a long value");
+        return file_->damaged(first, "referenced twice, the second time as an overflow page");
     } else if (node.flags != 0 || !row_intact(kind, node.key, node.value)) {
-      return file_->damaged(page.number, "the checksum of a row does not match");
+      return file_->damaged(page.number, "row checksum mismatch");
     }
   }
   return {};
@@ -168,7 +168,7 @@ Status LmdbPaths::check_bounds(const Path& path, const LmdbPage& page) const {
   for (const auto& [above, at] : path.turns)
     if ((at > 0 && lowest < above->node(at).key) ||
         (at + 1 < above->nodes && highest >= above->node(at + 1).key))
-      return file_->damaged(page.number, "its keys are out of order");
+      return file_->damaged(page.number, "keys are out of order");
   return {};
 }
 
@@ -189,7 +189,7 @@ Status LmdbPaths::check_long_value(const Path& path, size_t i) const {
   if (const auto read = file_->read_long_value(first, node.size, value); !read)
     return tl::unexpected(read.error());
   if (row_intact(path.kind, node.key, value)) return {};
-  return file_->damaged(leaf.number, "the checksum of a row does not match");
+  return file_->damaged(leaf.number, "row checksum mismatch");
 }
 
 }  // namespace covey

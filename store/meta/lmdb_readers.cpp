@@ -26,10 +26,11 @@ Result<LmdbReader> LmdbReaders::acquire() {
       if (rc == MDB_SUCCESS) rc = mdb_cursor_renew(reader.txn, cursor);
     if (rc == MDB_SUCCESS) return reader;
     release(reader);
-    return fail(ErrorCode::kIo, lmdb_error(rc, "renewing a read").error().message);
+    return fail(ErrorCode::kIo, lmdb_error(rc, "renewing a read transaction").error().message);
   }
   LmdbReader reader;
-  TRY_STATUS(lmdb_error(mdb_txn_begin(env_, nullptr, MDB_RDONLY, &reader.txn), "beginning a read"));
+  TRY_STATUS(lmdb_error(mdb_txn_begin(env_, nullptr, MDB_RDONLY, &reader.txn),
+                        "starting a read transaction"));
   for (size_t level = 0; level < kKeyLevels; ++level) {
     int rc = mdb_cursor_open(reader.txn, level == 0 ? databases_.rows : databases_.longs,
                              &reader.cursors[level]);
@@ -43,11 +44,12 @@ Result<LmdbReader> LmdbReaders::acquire() {
 // number.
 Result<LmdbReaders::State> LmdbReaders::newest() const {
   auto state = std::make_shared<LmdbState>();
-  TRY_STATUS(lmdb_error(mdb_txn_begin(env_, nullptr, MDB_RDONLY, &state->txn), "beginning a read"));
+  TRY_STATUS(lmdb_error(mdb_txn_begin(env_, nullptr, MDB_RDONLY, &state->txn),
+                        "starting a read transaction"));
   MDB_stat stat{};
   uint64_t used = 0;
   for (MDB_dbi database : {databases_.rows, databases_.longs, databases_.meta}) {
-    TRY_STATUS(lmdb_error(mdb_stat(state->txn, database, &stat), "beginning a read"));
+    TRY_STATUS(lmdb_error(mdb_stat(state->txn, database, &stat), "starting a read transaction"));
     used += stat.ms_branch_pages + stat.ms_leaf_pages + stat.ms_overflow_pages;
   }
   MDB_envinfo file{};
@@ -58,7 +60,8 @@ Result<LmdbReaders::State> LmdbReaders::newest() const {
   const char* record = nullptr;
   for (const auto& [name, tree] : {std::pair("rows", &map.rows), std::pair("long", &map.longs)}) {
     MDB_val key = val_of(name), data;
-    TRY_STATUS(lmdb_error(mdb_get(state->txn, databases_.main, &key, &data), "beginning a read"));
+    TRY_STATUS(lmdb_error(mdb_get(state->txn, databases_.main, &key, &data),
+                          "starting a read transaction"));
     record = view_of(data).data();
     *tree = LmdbTree::parse(record);
   }
@@ -92,7 +95,7 @@ Result<LmdbReader> LmdbReaders::share() {
     shared_.reset();
     // LMDB refuses a transaction that has met a damaged page.
     if (rc == MDB_BAD_TXN) return share();
-    return fail(ErrorCode::kIo, lmdb_error(rc, "beginning a read").error().message);
+    return fail(ErrorCode::kIo, lmdb_error(rc, "starting a read transaction").error().message);
   }
   return reader;
 }

@@ -8,6 +8,7 @@
 
 #include "base/core/check.h"
 #include "base/core/codec.h"
+#include "base/core/human.h"
 #include "base/core/ids.h"
 #include "base/core/round.h"
 #include "base/os/descriptors.h"
@@ -21,7 +22,7 @@
 
 namespace covey {
 Status lmdb_error(int rc, const char* doing) {
-  std::string text = fmt::format("LMDB, {}: {}", doing, mdb_strerror(rc));
+  std::string text = fmt::format("LMDB error while {}: {}", doing, mdb_strerror(rc));
   switch (rc) {
     case MDB_SUCCESS: return {};
     case MDB_MAP_FULL: return fail(ErrorCode::kNoSpace, text);
@@ -35,7 +36,7 @@ Status lmdb_error(int rc, const char* doing) {
 
 tl::unexpected<Error> row_corrupt(std::string_view lmdb_key, const char* how) {
   return fail(ErrorCode::kCorrupt,
-              fmt::format("metadata row {}: {}; the peers have it, repair this node's copy",
+              fmt::format("metadata row {}: {}; repair this node's copy from the other replicas",
                           hex_encode(lmdb_key.substr(0, 64)), how),
               kDamagedRow);
 }
@@ -83,12 +84,12 @@ Result<std::optional<FoldPosition>> Lmdb::position() {
   if (rc == MDB_NOTFOUND) return std::optional<FoldPosition>();
   TRY_STATUS(lmdb_error(rc, "reading the journal position"));
   if (!row_intact(RowKind::kMeta, kPositionKey, stored))
-    return row_corrupt(kPositionKey, "its checksum does not match");
+    return row_corrupt(kPositionKey, "checksum mismatch");
   Reader r(std::string_view(stored).substr(kRowCrcBytes));
   FoldPosition position;
   position.sequence = r.u64();
   position.generation = r.u64();
-  if (!r.done()) return row_corrupt(kPositionKey, "it is malformed");
+  if (!r.done()) return row_corrupt(kPositionKey, "malformed value");
   return std::optional<FoldPosition>(position);
 }
 
@@ -110,20 +111,22 @@ Status check_absence(MDB_cursor* cursor, RowKind kind, std::string_view key, int
   MDB_val before, before_data;
   if (rc == MDB_SUCCESS) {
     if (view_of(next) <= key) return row_corrupt(key, "a page is out of order");
-    if (!intact(next, next_data)) return row_corrupt(view_of(next), "a neighbour is damaged");
+    if (!intact(next, next_data)) return row_corrupt(view_of(next), "an adjacent row is damaged");
     rc = mdb_cursor_get(cursor, &before, &before_data, MDB_PREV);
   } else if (rc == MDB_NOTFOUND) {
     rc = mdb_cursor_get(cursor, &before, &before_data, MDB_LAST);
     if (rc == MDB_NOTFOUND) {
       MDB_stat stat;
       mdb_stat(mdb_cursor_txn(cursor), mdb_cursor_dbi(cursor), &stat);
-      return stat.ms_entries == 0 ? Status() : row_corrupt(key, "its database lost its rows");
+      return stat.ms_entries == 0 ? Status()
+                                  : row_corrupt(key, "rows are missing from the database");
     }
   }
   if (rc == MDB_NOTFOUND) return {};
   TRY_STATUS(lmdb_error(rc, "looking up a row"));
   if (view_of(before) >= key) return row_corrupt(key, "a page is out of order");
-  if (!intact(before, before_data)) return row_corrupt(view_of(before), "a neighbour is damaged");
+  if (!intact(before, before_data))
+    return row_corrupt(view_of(before), "an adjacent row is damaged");
   return {};
 }
 
@@ -172,14 +175,14 @@ Result<std::optional<std::string>> Lmdb::look_up(LmdbReader& reader, std::string
       TRY_STATUS(residency_.check_value(map, kind, lmdb_key, view_of(data), false));
     }
     if (!row_intact(kind, lmdb_key, view_of(data)))
-      return row_corrupt(lmdb_key, "its checksum does not match");
+      return row_corrupt(lmdb_key, "checksum mismatch");
     std::string_view value = view_of(data).substr(kRowCrcBytes);
     if (leaf) return std::optional<std::string>(std::string(value));
-    if (value.size() != kNamespaceBytes) return row_corrupt(lmdb_key, "it is malformed");
+    if (value.size() != kNamespaceBytes) return row_corrupt(lmdb_key, "malformed value");
     name_space = std::string(value);
     key.remove_prefix(chunk_bytes);
   }
-  return row_corrupt(key, "it is nested too deep");
+  return row_corrupt(key, "the key is nested too deeply");
 }
 
 Result<std::optional<std::string>> Lmdb::get(std::string_view key) {
@@ -233,14 +236,15 @@ Status Lmdb::verify() {
       if (rows++ > 0 && view_of(key) <= previous)
         result = row_corrupt(view_of(key), "out of order");
       if (!row_intact(kind, view_of(key), view_of(data)))
-        result = row_corrupt(view_of(key), "its checksum does not match");
+        result = row_corrupt(view_of(key), "checksum mismatch");
       previous = view_of(key);
     }
-    if (result && rc != MDB_NOTFOUND) result = lmdb_error(rc, "verifying");
+    if (result && rc != MDB_NOTFOUND) result = lmdb_error(rc, "verifying the database");
     if (result && rows != stat.ms_entries)
-      result = fail(ErrorCode::kCorrupt, fmt::format("the metadata has {} rows where {} were "
-                                                     "written: restore it or rebuild this node",
-                                                     rows, stat.ms_entries));
+      result = fail(
+          ErrorCode::kCorrupt,
+          fmt::format("the metadata has {}, expected {}; restore the metadata or rebuild this node",
+                      human_count(rows, "row"), stat.ms_entries));
   }
   readers_->release(reader);
   return result;

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "base/core/human.h"
 #include "base/core/log.h"
 #include "store/meta/kv_store.h"
 #include "store/meta/lmdb_check.h"
@@ -60,7 +61,7 @@ Task<Status> check_file(std::string file, Runtime runtime, Pool& thread) {
   if (!checked) co_return tl::unexpected<Error>(checked.error());
   const Duration took = runtime.clock.now() - began;
   if (took >= kCheckWorthTelling)
-    log_info("the metadata is sound: {} rows, {} MiB read in {} ms", checked->rows,
+    log_info("metadata check passed: {}, {} MiB read in {} ms", human_count(checked->rows, "row"),
              checked->bytes / kMiB, ms_of(took));
   co_return Status();
 }

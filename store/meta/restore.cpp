@@ -54,12 +54,13 @@ Task<Result<Restored>> restore_kv(RestoreOptions options, Runtime runtime, Fresh
       }
       restored.kv = std::move(*kv);
       restored.snapshot = snapshot;
-      if (lenient) restored.missing = damage.empty() ? "a part was unreadable" : damage;
+      if (lenient)
+        restored.missing = damage.empty() ? "part of the metadata was unreadable" : damage;
       co_return std::move(restored);
     }
   }
   const std::string why = joined(restored.tried, "\n  ");
-  co_return fail(ErrorCode::kCorrupt, "the metadata cannot be restored completely:\n  " + why);
+  co_return fail(ErrorCode::kCorrupt, "cannot fully restore the metadata:\n  " + why);
 }
 
 }  // namespace covey

@@ -20,10 +20,10 @@ void RoomWatch::look() {
 
 Task<void> RoomWatch::make_room() {
   if (!std::exchange(warned_, true))
-    log_warn("the metadata disk is nearly full: only what frees space is written");
+    log_warn("the metadata disk is nearly full; accepting only writes that free space");
   co_await target_.make_room();
   if (target_.roomy()) {
-    log_info("the metadata disk has room again");
+    log_info("the metadata disk has enough free space again");
     warned_ = false;
   }
   retry_at_ = clock_.after(kRoomRetryEvery);

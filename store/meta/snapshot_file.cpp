@@ -38,7 +38,7 @@ Task<Status> check_reserve(Disk& disk, std::string folder) {
   CO_TRY(const DiskSpace space, co_await disk.space(folder));
   if (space.free_bytes >= snapshot_reserve(space.total_bytes)) co_return Status();
   co_return fail(ErrorCode::kNoSpace,
-                 "the snapshot does not fit into " + folder + ": free some space there");
+                 "not enough space for the snapshot in " + folder + "; free up space on that disk");
 }
 
 Task<Status> write_rows(Disk& disk, Clock& clock, SnapshotSource& source, KvSnapshot& snapshot,
@@ -60,8 +60,7 @@ Task<Status> write_rows(Disk& disk, Clock& clock, SnapshotSource& source, KvSnap
     co_await target.aside(std::move(step));
     CO_TRY_STATUS(cursor.status());
     if (target.wants_cursors_back() || source.cancelled)
-      co_return fail(ErrorCode::kOverloaded,
-                     "the metadata store has other things to do: try again");
+      co_return fail(ErrorCode::kOverloaded, "the metadata store is busy; try again");
     bool last = filled.rows == 0;
     snapshot.rows += filled.rows;
     std::string piece = last ? encode_end(header, number, snapshot.rows)
@@ -92,12 +91,14 @@ Status take_rows(std::string_view payload, uint32_t rows, std::string& last_key,
                  const SnapshotSink& each) {
   for (uint32_t n = 0; n < rows; ++n) {
     std::optional<SnapshotRow> row = take_row(payload);
-    if (!row) return fail(ErrorCode::kCorrupt, "a row is malformed");
-    if (row->key <= last_key) return fail(ErrorCode::kCorrupt, "its rows are out of order");
+    if (!row) return fail(ErrorCode::kCorrupt, "malformed row");
+    if (row->key <= last_key) return fail(ErrorCode::kCorrupt, "rows are out of order");
     last_key = row->key;
     if (each) each(row->key, row->value);
   }
-  return payload.empty() ? Status() : fail(ErrorCode::kCorrupt, "a piece holds more than its rows");
+  return payload.empty()
+             ? Status()
+             : fail(ErrorCode::kCorrupt, "unexpected data after the last row of a chunk");
 }
 
 Task<Result<KvSnapshot>> read_all(File& file, const SnapshotSink& each,
@@ -111,7 +112,7 @@ Task<Result<KvSnapshot>> read_all(File& file, const SnapshotSink& each,
     std::string_view view = bytes.view();
     std::optional<PieceHead> head = decode_piece_head(view);
     if (!head || head->number != number)
-      co_return fail(ErrorCode::kCorrupt, "it is damaged or cut at byte " + std::to_string(at));
+      co_return fail(ErrorCode::kCorrupt, "damaged or truncated at byte " + std::to_string(at));
     if (view.size() < kPieceHeadBytes + head->payload_bytes) {
       CO_TRY(bytes, co_await file.read(at, kPieceHeadBytes + head->payload_bytes));
       view = bytes.view();
@@ -119,11 +120,11 @@ Task<Result<KvSnapshot>> read_all(File& file, const SnapshotSink& each,
     std::string_view payload = view.substr(kPieceHeadBytes);
     payload = payload.substr(0, head->payload_bytes);
     if (!piece_intact(header.view(), view.substr(0, kPieceHeadBytes), payload))
-      co_return fail(ErrorCode::kCorrupt, "it is damaged or cut at byte " + std::to_string(at));
+      co_return fail(ErrorCode::kCorrupt, "damaged or truncated at byte " + std::to_string(at));
     at += kPieceHeadBytes + head->payload_bytes;
     if (head->end) {
       if (decode_end(payload) != snapshot.rows)
-        co_return fail(ErrorCode::kCorrupt, "it does not hold all its rows");
+        co_return fail(ErrorCode::kCorrupt, "row count mismatch");
       break;
     }
     CO_TRY_STATUS(take_rows(payload, head->rows, last_key, each));
@@ -160,7 +161,8 @@ Task<Result<KvSnapshot>> write_snapshot(Disk& disk, Clock& clock, SnapshotSource
     auto found = co_await read_snapshot(disk, fresh, {}, std::move(go_on));
     if (!found) done = tl::unexpected<Error>(found.error());
     if (found && found->rows != snapshot.rows)
-      done = fail(ErrorCode::kCorrupt, fresh + " does not hold what was written");
+      done =
+          fail(ErrorCode::kCorrupt, fresh + " does not contain the rows that were written to it");
   }
   if (done) done = co_await disk.rename(fresh, path);
   if (done) done = co_await disk.sync_dir(folder_of(path));

@@ -65,11 +65,11 @@ Result<KvSnapshot> decode_snapshot_header(std::string_view bytes) {
   if (!r.done() || magic != kSnapshotMagic ||
       zeros.find_first_not_of('\0') != std::string_view::npos ||
       crc != crc32c_extend(kCrc32cStart, bytes.substr(0, kCrcAt)))
-    return fail(ErrorCode::kCorrupt, "its header is damaged");
+    return fail(ErrorCode::kCorrupt, "damaged snapshot header");
   if (format != kSnapshotFormat)
     return fail(ErrorCode::kInvalid,
-                fmt::format("it has format {}, this version knows {}: use the version that wrote "
-                            "it",
+                fmt::format("the snapshot has format {}, but this version supports format {}; use "
+                            "the version that wrote it",
                             format, kSnapshotFormat));
   return snapshot;
 }

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "base/core/human.h"
 #include "base/core/log.h"
 #include "store/meta/journal_archive.h"
 #include "store/meta/snapshot_file.h"
@@ -36,7 +37,7 @@ Task<Result<std::vector<SnapshotFile>>> list_snapshots(Disk& disk, std::string f
     if (covers)
       found.push_back({name, *covers});
     else
-      log_warn("{}; it is left alone", covers.error().message);
+      log_warn("{}; ignoring this file", covers.error().message);
   }
   std::sort(found.begin(), found.end(), [](const SnapshotFile& a, const SnapshotFile& b) {
     return a.covers.sequence < b.covers.sequence;
@@ -89,7 +90,7 @@ Task<void> Snapshots::look_at_space() {
   short_of_space_ = space->free_bytes < snapshot_reserve(space->total_bytes);
   if (!short_of_space_ || kept_.size() < kKept) co_return;
   Status pruned = co_await prune(1);
-  if (!pruned) log_warn("an old metadata snapshot stays: {}", to_string(pruned.error()));
+  if (!pruned) log_warn("cannot remove an old metadata snapshot: {}", to_string(pruned.error()));
 }
 
 uint64_t Snapshots::journal_bytes_since(uint64_t generation) const {
@@ -158,9 +159,11 @@ Task<Result<KvSnapshot>> Snapshots::make() {
   if (runtime_.clock.now() < too_little_until_)
     wanted = std::max(wanted, too_little_bytes_ + too_little_bytes_ / 4);
   if (space.free_bytes < wanted)
-    co_return fail(ErrorCode::kNoSpace,
-                   fmt::format("{} has {} MiB free, {} are wanted: make room there", folders_.top,
-                               space.free_bytes / kMiB, wanted / kMiB));
+    co_return fail(
+        ErrorCode::kNoSpace,
+        fmt::format(
+            "{} has {} MiB free, but a snapshot requires {} MiB; free up space on that disk",
+            folders_.top, space.free_bytes / kMiB, wanted / kMiB));
   std::string fresh = folders_.snapshots() + "/next";
   Status gone = co_await runtime_.disk.remove(fresh);
   if (!gone && !gone.is(ErrorCode::kNotFound)) co_return tl::unexpected<Error>(gone.error());
@@ -189,8 +192,8 @@ Task<Status> Snapshots::take() {
   trouble_ = done ? "" : done.error().message;
   not_before_ = done ? TimePoint() : runtime_.clock.after(settings_.retry);
   if (!done) co_return done;
-  log_info("metadata snapshot {}: {} rows, {} MiB", snapshot_name(*made), made->rows,
-           made->bytes / kMiB);
+  log_info("created metadata snapshot {}: {}, {} MiB", snapshot_name(*made),
+           human_count(made->rows, "row"), made->bytes / kMiB);
   co_return Status();
 }
 
@@ -202,7 +205,8 @@ Job Snapshots::job() {
   job.due = [this] { return asked_ || runtime_.clock.now() >= next_look_; };
   job.progress = [this] {
     JobProgress progress;
-    progress.doing = running_ ? "copies the metadata" : std::to_string(kept_.size()) + " kept";
+    progress.doing = running_ ? "creating a metadata snapshot"
+                              : human_count(kept_.size(), "snapshot") + " retained";
     if (running_) progress.bytes_per_second = settings_.bytes_per_second;
     return progress;
   };
@@ -232,7 +236,9 @@ Snapshots::Progress Snapshots::progress() const {
   progress.covered = covered();
   progress.trouble = trouble_;
   if (short_of_space_ && trouble_.empty())
-    progress.trouble = "the data disk is short of space: nothing new is kept for a rebuild";
+    progress.trouble =
+        "the data disk is low on space, so no new snapshots or journals are being saved for "
+        "rebuilds";
   return progress;
 }
 

@@ -80,7 +80,7 @@ void UnfoldedRows::start_fold() {
 Task<void> UnfoldedRows::fold_in_background() {
   co_await runtime_.loop.yield();  // the writer who caused it is not held up
   Status folded = co_await fold_once();
-  if (!folded) log_warn("folding the metadata journal: {}", to_string(folded.error()));
+  if (!folded) log_warn("cannot checkpoint the metadata journal: {}", to_string(folded.error()));
   running_ = false;
   ended_.set();
   relief_.post();

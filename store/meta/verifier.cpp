@@ -68,7 +68,7 @@ Job Verifier::job() {
   job.due = [this] { return due() && !running_; };
   job.progress = [this] {
     JobProgress progress;
-    if (running_) progress.doing = "reads all of the metadata";
+    if (running_) progress.doing = "verifying all metadata";
     if (running_) progress.bytes_per_second = bytes_per_second_;
     return progress;
   };

@@ -22,13 +22,13 @@ Status apply_range(const RangeSpec& range, GetResult& result) {
   uint64_t first = 0, last = 0;
   if (range.suffix) {
     if (*range.suffix == 0 || size == 0)
-      return fail(ErrorCode::kInvalidRange, "the object is shorter than the range");
+      return fail(ErrorCode::kInvalidRange, "the requested range is not satisfiable");
     first = size - std::min(size, *range.suffix);
     last = size - 1;
   } else {
     first = range.first.value_or(0);
     if (first >= size)
-      return fail(ErrorCode::kInvalidRange, "the object is shorter than the range");
+      return fail(ErrorCode::kInvalidRange, "the requested range is not satisfiable");
     last = range.last ? std::min(*range.last, size - 1) : size - 1;
   }
   result.first = first;

@@ -6,6 +6,7 @@
 
 #include "base/async/together.h"
 #include "base/async/work_budget.h"
+#include "base/core/human.h"
 #include "base/core/log.h"
 #include "proto/protocol.h"
 #include "store/quorum/replicas.h"
@@ -82,8 +83,8 @@ Rewrapper::Rewrapper(Runtime runtime, Store& store, EncryptionKeys& keys, Contro
 Task<Status> Rewrapper::ask(std::string name, TimePoint deadline) {
   if (topology_.layout()->level < kRewrapLevel)
     co_return fail(ErrorCode::kNotImplemented,
-                   "some nodes run a release that does not know --rewrap: try again when all have "
-                   "been upgraded for 10 minutes");
+                   "some nodes are running a release that does not support --rewrap; try again 10 "
+                   "minutes after the last node has been upgraded");
   rows::RewrapRow row;
   const NodeId wish = runtime_.rng.id<NodeId>();
   row.set_wish(std::string(wish.view().substr(0, kWishBytes)));
@@ -129,9 +130,9 @@ std::string Rewrapper::doing() const {
   for (const std::string& name : wished()) {
     const auto now = progress(name);
     if (!now) continue;
-    text += fmt::format("{}{}: {} objects put under its new version", text.empty() ? "" : "; ",
-                        name, now->done);
-    if (!now->bucket.empty()) text += ", in bucket " + now->bucket;
+    text += fmt::format("{}{}: {} rewrapped", text.empty() ? "" : "; ", name,
+                        human_count(now->done, "object"));
+    if (!now->bucket.empty()) text += ", now in bucket " + now->bucket;
   }
   return text;
 }
@@ -164,7 +165,7 @@ Task<Status> Rewrapper::pass(Scope& scope) {
 // Errors: kConflict (it was asked for anew).
 Task<Status> Rewrapper::save(const Walk& walk) {
   if (row_of(walk.name).wish() != walk.row.wish())
-    co_return fail(ErrorCode::kConflict, "the key was rotated again: it begins anew");
+    co_return fail(ErrorCode::kConflict, "the key was rotated again; restarting the rewrap");
   std::string key = row_key(kProgressRow, walk.name);
   co_return co_await tables_.put(kRewrapTable, std::move(key), walk.row.SerializeAsString(),
                                  runtime_.clock.after(kRewrapStep));
@@ -205,11 +206,9 @@ Task<Status> Rewrapper::work(Scope& scope, std::string name) {
     const TimePoint now = runtime_.clock.now();
     if (!last && now < settled) (void)co_await scope.sleep(runtime_.clock, settled - now);
   }
-  log_info(
-      "rewrap: {} objects were put under the newest version of the encryption key {}, {} stay "
-      "under older ones{}",
-      walk.row.done(), name, walk.row.left(),
-      walk.row.left() > 0 ? ": covey kms list says why" : "");
+  log_info("rewrapped {} with the newest version of encryption key {}; {} left on older versions{}",
+           human_count(walk.row.done(), "object"), name, walk.row.left(),
+           walk.row.left() > 0 ? " (see `covey kms list` for the reason)" : "");
   co_return Status();
 }
 
@@ -298,7 +297,7 @@ Task<Status> Rewrapper::count_uploads(Walk& walk, BucketRef bucket) {
     for (const UploadInfo& upload : page.uploads)
       if (key_of(upload.attributes.encryption) == walk.name && upload.started.ms <= rotated.ms)
         walk.leave(bucket->name + "/" + upload.key,
-                   "an upload that has not ended: complete or abort it, then rotate again");
+                   "incomplete multipart upload; complete or abort it, then rotate the key again");
     more = page.truncated;
     request.key_marker = std::move(page.next_key);
     request.upload_marker = std::move(page.next_upload);

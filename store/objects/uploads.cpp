@@ -118,11 +118,13 @@ Task<Status> Uploads::abort(OpenBucket bucket, std::string key, UploadId id, Tim
   CO_TRY(UploadAt upload,
          co_await upload_rows_.find(std::move(bucket), std::move(key), id, false, deadline));
   if (upload.row.state() == rows::UploadRow::COMPLETED)
-    co_return fail(ErrorCode::kNoSuchUpload, "the upload has ended");
+    co_return fail(ErrorCode::kNoSuchUpload,
+                   "the multipart upload has already been completed or aborted");
   if (upload.row.state() == rows::UploadRow::ABORTED)
-    co_return fail(ErrorCode::kNoSuchUpload, "the upload has ended");
+    co_return fail(ErrorCode::kNoSuchUpload,
+                   "the multipart upload has already been completed or aborted");
   if (upload.row.state() == rows::UploadRow::COMPLETING) {
-    co_return fail(ErrorCode::kConflict, "the upload is being completed");
+    co_return fail(ErrorCode::kConflict, "the multipart upload is being completed");
   }
   rows::UploadRow row = upload.row;
   row.set_state(rows::UploadRow::ABORTED);
@@ -133,7 +135,8 @@ Task<Status> Uploads::abort(OpenBucket bucket, std::string key, UploadId id, Tim
   Status set =
       co_await upload_rows_.set(upload.at, std::move(row), std::move(expect), any, deadline);
   if (set.is(ErrorCode::kPreconditionFailed))
-    co_return fail(ErrorCode::kNoSuchUpload, "the upload has ended");
+    co_return fail(ErrorCode::kNoSuchUpload,
+                   "the multipart upload has already been completed or aborted");
   co_return set;
 }
 

@@ -80,7 +80,7 @@ Status check_actions(const PolicyStatement& statement, const Reach& reach,
     if (!any_meant(pattern, applies))
       return wrong(
           "Action does not apply to any resource(s) in statement: " + written({pattern, {}}) +
-          " is about " + std::string(kBucketArn) + bucket + (reach.bucket ? "/*" : ""));
+          " applies to " + std::string(kBucketArn) + bucket + (reach.bucket ? "/*" : ""));
     for (const Condition& condition : statement.conditions) {
       auto asked = [&](std::string_view name, ActionTarget target) {
         return reach.of(target) && has_key(name, condition.key());
@@ -115,8 +115,7 @@ Status check_user_policy(const Policy& policy) {
     for (const std::string& pattern : statement.actions) {
       auto any = [](std::string_view, ActionTarget) { return true; };
       if (pattern.starts_with("s3:") && !any_meant(pattern, any))
-        return wrong("Policy has invalid action: S3 has none that is called " +
-                     written({pattern, {}}));
+        return wrong("Policy has invalid action: S3 has no action named " + written({pattern, {}}));
     }
   }
   return {};

@@ -176,7 +176,7 @@ Result<std::vector<Pattern>> read_resources(const json& value, bool variables) {
   for (std::string& arn : *arns) {
     if (!arn.starts_with("arn:") && arn != "*")
       return wrong_document("Policy has invalid resource: " + arn +
-                            " is no ARN, as arn:aws:s3:::BUCKET/*");
+                            " is not an ARN such as arn:aws:s3:::BUCKET/*");
     TRY(Pattern pattern, read_pattern(in_our_partition(std::move(arn)), true, variables));
     resources.push_back(std::move(pattern));
   }

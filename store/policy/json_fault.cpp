@@ -45,16 +45,16 @@ class FaultFinder final : public nlohmann::json_sax<json> {
 bool is_space(char c) { return c == ' ' || c == '\t' || c == '\r' || c == '\n'; }
 
 std::string reason(std::string_view text, size_t at) {
-  if (at >= text.size()) return "the document is not complete";
+  if (at >= text.size()) return "unexpected end of document";
   std::string_view before = text.substr(0, at), rest = text.substr(at);
   while (!before.empty() && is_space(before.back())) before.remove_suffix(1);
   if (before.ends_with(',') && (rest[0] == '}' || rest[0] == ']'))
-    return "a comma stands before the closing bracket";
+    return "trailing comma before the closing bracket";
   if (rest.starts_with("//") || rest.starts_with("/*") || rest[0] == '#')
-    return "JSON has no comments";
-  if (rest[0] == '\'') return "names and texts stand in double quotes";
+    return "comments are not allowed in JSON";
+  if (rest[0] == '\'') return "names and strings must be in double quotes";
   const size_t end = std::min(rest.find_first_of(" \t\r\n,:{}[]", 1), kShownMax);
-  return std::string(rest.substr(0, end)) + " is not expected here";
+  return "unexpected " + std::string(rest.substr(0, end));
 }
 
 }  // namespace

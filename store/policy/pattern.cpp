@@ -24,7 +24,8 @@ Result<Pattern::Variable> read_variable(std::string_view inside, size_t at) {
     std::string_view otherwise = trim(inside.substr(comma + 1), " ");
     if (otherwise.size() < 2 || !otherwise.starts_with('\'') || !otherwise.ends_with('\''))
       return fail(ErrorCode::kInvalid,
-                  "The default of a policy variable stands in '': ${" + std::string(inside) + "}");
+                  "The default value of a policy variable must be in single quotes: ${" +
+                      std::string(inside) + "}");
     variable.otherwise = otherwise.substr(1, otherwise.size() - 2);
   }
   return variable;
@@ -38,7 +39,7 @@ Result<Pattern> read_pattern(std::string_view text, bool wildcards, bool variabl
     if (variables && text.substr(i).starts_with("${")) {
       const size_t end = text.find('}', i);
       if (end == std::string_view::npos)
-        return fail(ErrorCode::kInvalid, "A policy variable does not end: " + std::string(text));
+        return fail(ErrorCode::kInvalid, "Unterminated policy variable: " + std::string(text));
       const std::string_view inside = text.substr(i + 2, end - i - 2);
       if (inside == "*" || inside == "?" || inside == "$") {
         pattern.text += inside;

@@ -26,10 +26,11 @@ struct Attempt : tl::expected<T, Setback> {
 
 // What most operations end with when they do not succeed.
 inline Error no_quorum() {
-  return {ErrorCode::kUnavailable, "no quorum of the partition's replicas answered", {}};
+  return {
+      ErrorCode::kUnavailable, "too few of the partition's replicas responded for a quorum", {}};
 }
 inline tl::unexpected<Error> bucket_changed() {
-  return fail(ErrorCode::kStale, "the bucket has changed: read it again");
+  return fail(ErrorCode::kStale, "the bucket has changed; read it again");
 }
 
 inline tl::unexpected<Setback> try_again(Error why = no_quorum()) {

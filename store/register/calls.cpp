@@ -46,7 +46,8 @@ Task<Reply> ReplicaCalls::await_own(Task<Reply> answer, TimePoint deadline) {
   own.ask(scope_, self_, std::move(answer));
   while (!own.complete()) {
     if (!in_time(deadline) && topology_.disk_wait(self_).any > Duration(0))
-      co_return refusal({ErrorCode::kUnavailable, "a disk with metadata is too slow", {}}).reply;
+      co_return refusal({ErrorCode::kUnavailable, "a metadata disk is responding too slowly", {}})
+          .reply;
     (void)co_await more(own, clock().after(kFailOverAfter));
   }
   co_return std::move(own.answers().front().reply);
@@ -100,7 +101,7 @@ Task<Status> ReplicaCalls::load_as_holder(const Request& request, TimePoint dead
     if (loaded) co_return Status();
     const Result<ReplicasRef> at = replicas(request.key.partition);
     if (!at || !in_time(deadline) || first(**at) != self_)
-      co_return fail(ErrorCode::kUnavailable, "a disk with metadata is too slow",
+      co_return fail(ErrorCode::kUnavailable, "a metadata disk is responding too slowly",
                      std::string(kSlowMetadata));
   }
 }

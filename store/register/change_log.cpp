@@ -111,7 +111,7 @@ Result<ChangeLog::Page> ChangeLog::read_pages(PartitionId partition, LogPosition
     Reader reader(entries.substr(entries.size() - (page_end - offset)));
     for (; offset < std::min(page_end, to.offset) && limit > 0; --limit) {
       const std::string_view place = reader.bytes();
-      if (place.empty()) return fail(ErrorCode::kCorrupt, "the change log does not decode");
+      if (place.empty()) return fail(ErrorCode::kCorrupt, "cannot decode the change log");
       page.places.emplace(place);
       offset = page_end - static_cast<uint64_t>(entries.end() - place.end());
     }

@@ -91,7 +91,7 @@ Result<Entry> decode_entry(std::string_view bytes) {
   Entry entry;
   const uint8_t format = r.u8();
   if (format != kEntryFormat && format != kHeadFormat)
-    return fail(ErrorCode::kCorrupt, "a register row of unknown format");
+    return fail(ErrorCode::kCorrupt, "unknown register row format");
   uint8_t flags = r.u8();
   entry.tombstone = flags & kTombstoneFlag;
   entry.committed = flags & kCommittedFlag;
@@ -99,24 +99,25 @@ Result<Entry> decode_entry(std::string_view bytes) {
   entry.rank = read_rank(r);
   size_t operations = r.u8();
   if (!r.ok() || (flags & ~kFlagsKnown) != 0 || operations > kEntryOperationsMax)
-    return fail(ErrorCode::kCorrupt, "a register row with a malformed head");
+    return fail(ErrorCode::kCorrupt, "malformed register row header");
   for (size_t i = 0; i < operations; ++i) {
     auto id = OperationId::from_bytes(r.raw(OperationId::kSize));
-    if (!id) return fail(ErrorCode::kCorrupt, "a register row that ends in its operations");
+    if (!id) return fail(ErrorCode::kCorrupt, "truncated operation list in a register row");
     entry.operations.push_back(*id);
   }
   uint64_t names = r.varint();
-  if (names > kEntryNamesMax) return fail(ErrorCode::kCorrupt, "a register row with a bad count");
+  if (names > kEntryNamesMax)
+    return fail(ErrorCode::kCorrupt, "invalid attachment count in a register row");
   for (uint64_t i = 0; i < names; ++i) {
     auto owner = VersionId::from_bytes(r.raw(VersionId::kSize));
     std::string_view suffix = r.bytes();
-    if (!owner || !r.ok()) return fail(ErrorCode::kCorrupt, "a register row that ends too early");
+    if (!owner || !r.ok()) return fail(ErrorCode::kCorrupt, "truncated register row");
     entry.names.push_back({*owner, std::string(suffix)});
   }
   if (format == kHeadFormat && !read_companion_names(r, entry.companions))
-    return fail(ErrorCode::kCorrupt, "a register row with malformed companions");
+    return fail(ErrorCode::kCorrupt, "malformed companion list in a register row");
   if (entry.committed) entry.companions.clear();
-  if (!r.ok()) return fail(ErrorCode::kCorrupt, "a register row that ends too early");
+  if (!r.ok()) return fail(ErrorCode::kCorrupt, "truncated register row");
   entry.row = std::string(r.rest());
   return entry;
 }
@@ -142,7 +143,7 @@ Result<EntryView> view_entry(std::string_view bytes) {
   }
   const bool known = format == kEntryFormat || format == kHeadFormat;
   if (!r.ok() || !known || (flags & ~kFlagsKnown) != 0)
-    return fail(ErrorCode::kCorrupt, "a register row with a malformed head");
+    return fail(ErrorCode::kCorrupt, "malformed register row header");
   view.row = r.rest();
   return view;
 }
@@ -168,7 +169,7 @@ Result<PartitionState> decode_partition_state(std::string_view bytes) {
   state.promised = read_ballot(r);
   state.floor = read_rank(r);
   if (!r.done() || format != kPartitionFormat)
-    return fail(ErrorCode::kCorrupt, "a partition's promise is malformed");
+    return fail(ErrorCode::kCorrupt, "malformed partition promise record");
   return state;
 }
 

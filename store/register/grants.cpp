@@ -66,12 +66,12 @@ Task<Reply> LeaseGrants::grant(NodeId to, LeaseRequest request) {
     if (!stored) co_return refusal(stored.error()).reply;
     noted_ = true;
   }
-  if (!noted_) co_return no_grant("this node grants no lease now");
+  if (!noted_) co_return no_grant("this node is not granting read leases at the moment");
 
   Grant& grant = grants_[to];
   const std::pair number(request.from_boot, request.number);
   if (number <= grant.request && !SEEDED_BUG("lease-late-request"))
-    co_return no_grant("a later request for leases has come");
+    co_return no_grant("the lease request was superseded by a later one");
   grant.request = number;
   std::ranges::sort(request.partitions);
   // The node has given back what it lists no longer.
@@ -80,7 +80,7 @@ Task<Reply> LeaseGrants::grant(NodeId to, LeaseRequest request) {
   });
   const TimePoint now = clock_.since_boot();
   if (now < grant.barred_until || !may_grant(to, request))
-    co_return no_grant("this node grants no lease now");
+    co_return no_grant("this node is not granting read leases at the moment");
   grant.partitions = std::move(request.partitions);
   grant.until = now + kLeaseTime;
   co_return Reply();
@@ -98,7 +98,7 @@ Task<Reply> LeaseGrants::revoke(ReplicasRef at, PartitionId partition, NodeMask 
     const bool slept = co_await scope_.sleep(clock_, kLookAtGrantsEvery);
     if (!slept) break;
   }
-  co_return no_grant("the layout has changed, or this node stops");
+  co_return no_grant("the layout has changed, or this node is stopping");
 }
 
 }  // namespace covey

@@ -47,7 +47,8 @@ Task<Result<std::string>> Holder::execute(RegisterKey key, Mutation mutation, Ti
   std::string store_key = register_store_key(key);
   if (!turns_.try_take(store_key)) {
     bool turn = co_await take_turn(store_key, deadline);
-    if (!turn) co_return fail(ErrorCode::kOverloaded, "too many writes of this key: try again");
+    if (!turn)
+      co_return fail(ErrorCode::kOverloaded, "too many concurrent writes to this key; try again");
   }
   auto done = co_await execute_locked(std::move(key), store_key, std::move(mutation), deadline);
   turns_.release(store_key);
@@ -79,7 +80,7 @@ Task<Result<std::string>> Holder::execute_locked(RegisterKey key, std::string st
       co_return fail(ErrorCode::kStale, "the ballot was lost");
     CO_TRY(Ballot ballot, co_await takeovers_.hold(key.partition, deadline));
     if (mutation.up_to && *mutation.up_to < ballot && !SEEDED_BUG("register-proposal-unbound"))
-      co_return fail(ErrorCode::kConflict, "the holder has a newer ballot",
+      co_return fail(ErrorCode::kConflict, "the partition leader has a newer ballot",
                      std::string(kBallotAbove));
     if (!writer_.knows_fence(key.partition, ballot, mutation.fence)) {
       const Status open = co_await writer_.learn_fence(key, ballot, mutation.fence, deadline);

@@ -199,7 +199,7 @@ Task<Result<KeyState>> Learner::judge(LearnRequest request, ReplicasRef at, Repl
       }
       KeyState state = state_of(*at, replies, heard, request.ballot);
       if (!state.chosen && !belong(state.entry, state.companions))
-        co_return fail(ErrorCode::kUnavailable, "the key was written meanwhile");
+        co_return fail(ErrorCode::kUnavailable, "the key was written concurrently");
       co_return state;
     }
     if (heard.nacked) {

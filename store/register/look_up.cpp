@@ -26,16 +26,16 @@ bool contains(const Entry& entry, const OperationId& id) {
 Task<Attempt<void>> Holder::resolve(RegisterKey key, Lost lost, bool can_repeat,
                                     TimePoint deadline) {
   if (SEEDED_BUG("register-in-doubt-forgotten"))
-    co_return fail(ErrorCode::kUnknownOutcome, "the ballot is kept");
+    co_return fail(ErrorCode::kUnknownOutcome, "the ballot was retained");
   if (!SEEDED_BUG("register-look-up-same-ballot")) holdings_.drop(key.partition, lost.rank.ballot);
   const Found found = co_await look_up(std::move(key), std::move(lost), deadline);
   if (found == Found::kYes) co_return Attempt<void>();
   if (found == Found::kUnknown && !SEEDED_BUG("register-unknown-is-conflict"))
     co_return fail(ErrorCode::kUnknownOutcome,
-                   "the write may or may not have happened: read the key to see");
+                   "the outcome of the write is unknown; read the key to check");
   const ErrorCode code = can_repeat ? ErrorCode::kUnavailable : ErrorCode::kConflict;
   co_return tl::unexpected(
-      Setback({code, "another write was in flight: try again", {}}, can_repeat));
+      Setback({code, "another write was in progress; try again", {}}, can_repeat));
 }
 
 // Looked up under a higher ballot, so that what is not found can never be chosen any more.
@@ -123,7 +123,7 @@ Task<Result<Companions>> Holder::beneath(PartitionId partition, Ballot ballot, C
 Task<Result<std::string>> Holder::find(RegisterKey key, Mutation mutation, Rank known,
                                        TimePoint deadline) {
   auto unknown = fail(ErrorCode::kUnknownOutcome,
-                      "the write may or may not have happened: read the key to see");
+                      "the outcome of the write is unknown; read the key to check");
   if (!can_find(key, mutation)) co_return unknown;
   std::string store_key = register_store_key(key);
   PrepareRequest prepare;
@@ -139,7 +139,7 @@ Task<Result<std::string>> Holder::find(RegisterKey key, Mutation mutation, Rank 
   turns_.release(store_key);
   if (found == Found::kYes && !tables_.find(key.table)->has_reply(mutation))
     co_return std::string();
-  if (found == Found::kNo) co_return fail(ErrorCode::kConflict, "the write was lost on its way");
+  if (found == Found::kNo) co_return fail(ErrorCode::kConflict, "the write was lost in transit");
   co_return unknown;
 }
 

@@ -10,7 +10,7 @@ namespace covey {
 Status Replica::placed(PartitionId partition, uint32_t under) {
   TRY(ReplicasRef at, placement_.of(partition));
   if (at->epoch != under || !at->self_in)
-    return fail(ErrorCode::kStale, "the layout has changed: compare again");
+    return fail(ErrorCode::kStale, "the layout has changed; the comparison must be repeated");
   return {};
 }
 
@@ -27,7 +27,7 @@ Task<Result<std::vector<Merged>>> Replica::merge(PartitionId partition, uint32_t
   std::vector<Merged> merged;
   for (const MergeRow& row : rows) {
     if (row.key.partition != partition || !row.entry.committed)
-      co_return fail(ErrorCode::kInvalid, "a row to merge is not committed");
+      co_return fail(ErrorCode::kInvalid, "cannot merge an uncommitted row");
     CO_TRY(Merged one, acceptor_.merge(row.key, row.entry, row.attachments, batch));
     merged.push_back(one);
     holdings_.heard(row.key, row.entry.rank.ballot);

@@ -396,7 +396,8 @@ Result<std::unique_ptr<Request>> decode_request(std::string_view bytes) {
   bool good = q && (!(first & kAcrossSites) || read_across_sites(r, *q)) && r.ok();
   if (good) with_type_of(verb, [&]<class T>() { good = read_fields(r, q->as<T>()); });
   if (!good || !r.done())
-    return fail(ErrorCode::kInvalid, "a malformed register message: do the nodes run one version?");
+    return fail(ErrorCode::kInvalid,
+                "malformed register message; check that all nodes are running the same version");
   return q;
 }
 
@@ -469,7 +470,8 @@ Result<Reply> decode_reply(std::string_view bytes) {
     }
   }
   if (!good || !r.done())
-    return fail(ErrorCode::kCorrupt, "a malformed register reply: do the nodes run one version?");
+    return fail(ErrorCode::kCorrupt,
+                "malformed register reply; check that all nodes are running the same version");
   return reply;
 }
 

@@ -7,7 +7,8 @@ namespace covey {
 Result<ReplicasRef> Placement::of(PartitionId partition) {
   if (standing_by_)
     return fail(ErrorCode::kUnavailable,
-                "this node waits for the others to say that its disk forgot nothing");
+                "this node is waiting for the other nodes to confirm that its disk has not lost "
+                "any writes");
   return for_looking(partition);
 }
 

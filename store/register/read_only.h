@@ -60,7 +60,8 @@ class ReadOnlyRegisters final : public Registers {
  private:
   template <class T>
   static Task<Result<T>> refuse() {
-    co_return fail(ErrorCode::kUnavailable, "no quorum answers: this node only reads");
+    co_return fail(ErrorCode::kUnavailable,
+                   "this node is read-only because it cannot reach a quorum");
   }
 
   RegisterService& registers_;

@@ -26,7 +26,7 @@ Task<Reply> Replica::answer(const Request& request) {
     if (!reads) look_up(request);
   };
   const bool loaded = co_await kv_.load(look_ups, clock_.after(kDiskPatience));
-  if (!loaded) co_return unavailable_here("a disk with metadata is too slow");
+  if (!loaded) co_return unavailable_here("a metadata disk is responding too slowly");
   // The partition may have left this node, and its rows may be gone.
   if (placement_.epoch() != epoch || (took_part && !placement_.of(request.key.partition)))
     co_return unavailable_here("the layout has changed");
@@ -101,7 +101,7 @@ Acceptor::Outcome Replica::outcome_of(const Request& request) {
         Acceptor::Outcome here = acceptor_.read(q.key, Want::kRow, q.fence);
         if (here.reply.answer != Answer::kYes) return here;
         if (!q.guard.base->covers(summary_of(here.reply)))
-          return refusal(Error{ErrorCode::kConflict, "this replica has a later row", {}});
+          return refusal(Error{ErrorCode::kConflict, "this replica has a newer row", {}});
       }
       const uint32_t epoch = placement_.epoch();
       if (!q.repair)
@@ -127,7 +127,7 @@ Acceptor::Outcome Replica::outcome_of(const Request& request) {
       return acceptor_.fence(request.key.partition, request.as<FenceRequest>().fence);
     default: break;
   }
-  return refusal(Error{ErrorCode::kInvalid, "not a request to a replica", {}});
+  return refusal(Error{ErrorCode::kInvalid, "invalid request type for a replica", {}});
 }
 
 Task<Reply> Replica::finish(Acceptor::Outcome outcome) {
@@ -159,7 +159,7 @@ Task<Reply> Replica::range(const RangeRequest& query) {
       if (!refused) more = walker.step();
     };
     const bool loaded = co_await kv_.load(step, clock_.after(kDiskPatience));
-    if (!loaded) co_return unavailable_here("a disk with metadata is too slow");
+    if (!loaded) co_return unavailable_here("a metadata disk is responding too slowly");
     if (placement_.epoch() != epoch) co_return unavailable_here("the layout has changed");
     if (refused) co_return co_await finish(std::move(*refused));
     if (!more) co_return refusal(more.error()).reply;

@@ -159,7 +159,7 @@ Task<Result<std::string>> Router::mutate(RegisterKey key, Mutation mutation, Tim
     // It did nothing: its layout is another one, or it is gone.
     co_await calls_.pause(kRouteRetryPause);
   }
-  co_return fail(ErrorCode::kUnavailable, "no replica that can write this key answered");
+  co_return fail(ErrorCode::kUnavailable, "no replica that can write this key responded");
 }
 
 // The holder's answer was lost, so the operation is looked for. Errors: those of Holder::find.
@@ -184,8 +184,9 @@ Task<Result<std::string>> Router::look_elsewhere(ReplicasRef at, NodeId tried,
     if (reply.answer == Answer::kError && reply.code == ErrorCode::kConflict)
       co_return fail(reply.code, std::move(reply.message));
   }
-  co_return fail(ErrorCode::kUnknownOutcome,
-                 "the node that wrote this key stopped answering: read it to see what it holds");
+  co_return fail(
+      ErrorCode::kUnknownOutcome,
+      "the node handling the write stopped responding; read the key to check the outcome");
 }
 
 Task<Status> Router::settle(RegisterKey key, Rank above, TimePoint deadline) {
@@ -202,7 +203,7 @@ Task<Status> Router::settle(RegisterKey key, Rank above, TimePoint deadline) {
       co_await calls_.call(to, encode_request(request), calls_.within(kFailOverAfter, deadline));
   if (reply.answer == Answer::kYes) co_return Status();
   if (reply.answer != Answer::kError)
-    co_return fail(ErrorCode::kUnavailable, "the partition's holder works under another layout");
+    co_return fail(ErrorCode::kUnavailable, "the partition leader is using a different layout");
   if (reply.code == ErrorCode::kTimeout) calls_.suspect(to);
   co_return fail(reply.code == ErrorCode::kNoSpace ? reply.code : ErrorCode::kUnavailable,
                  reply.message);

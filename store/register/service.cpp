@@ -132,7 +132,7 @@ Task<void> RegisterService::stop() {
 Task<Result<std::string>> RegisterService::mutate(RegisterKey key, Mutation mutation,
                                                   TimePoint deadline) {
   if (in_flight_ >= kRegisterCallsMax || scope_.stop_requested())
-    co_return fail(ErrorCode::kOverloaded, "too many writes are under way: try again");
+    co_return fail(ErrorCode::kOverloaded, "too many writes are in progress; try again");
   Counted counted(in_flight_);
   co_return co_await router_.mutate(std::move(key), std::move(mutation),
                                     calls_.allowing_for_distance(deadline));
@@ -256,7 +256,7 @@ Task<Reply> RegisterService::serve_proposal(NodeId from, ProposeRequest& request
   const uint32_t boot = request.from_boot;
   const uint64_t number = request.number;
   ProposalBook::Meeting met = proposed_.meet(from, boot, number);
-  if (!met.served) co_return refuse(ErrorCode::kTimeout, "a proposal came too late");
+  if (!met.served) co_return refuse(ErrorCode::kTimeout, "the proposal arrived too late");
   if (!met.first && SEEDED_BUG("register-proposal-twice"))
     co_return co_await serve_placed(from, request);
   if (met.first) {
@@ -266,7 +266,7 @@ Task<Reply> RegisterService::serve_proposal(NodeId from, ProposeRequest& request
   }
   TimePoint until = clock_.after(std::chrono::milliseconds(request.budget_ms));
   bool ended = co_await met.served->done.wait_until(clock_, until);
-  if (!ended) co_return refuse(ErrorCode::kTimeout, "the proposal still runs");
+  if (!ended) co_return refuse(ErrorCode::kTimeout, "the proposal is still in progress");
   co_return *met.served->reply;
 }
 
@@ -277,7 +277,8 @@ Task<Reply> RegisterService::serve_placed(NodeId from, Request& request) {
   // Replica::answer loads for the others.
   if (awaits_block || request.verb() == Verb::kConfirm || request.verb() == Verb::kReadLeased) {
     const bool loaded = co_await replica_.load(request, clock_.after(kDiskPatience));
-    if (!loaded) co_return refuse(ErrorCode::kUnavailable, "a disk with metadata is too slow");
+    if (!loaded)
+      co_return refuse(ErrorCode::kUnavailable, "a metadata disk is responding too slowly");
   }
   if (awaits_block && !replica_.is_overtaken(*accept)) {
     const bool stored =
@@ -288,11 +289,11 @@ Task<Reply> RegisterService::serve_placed(NodeId from, Request& request) {
   if (writes && replica_.behind()) co_await replica_.relief(clock_.after(kReliefMax));
   auto at = placement_.of(request.key.partition);
   if (!at || scope_.stop_requested())
-    co_return refuse(ErrorCode::kUnavailable, "this node does not serve the partition now");
+    co_return refuse(ErrorCode::kUnavailable, "this node is not currently serving the partition");
   if (request.epoch != (*at)->epoch && !SEEDED_BUG("register-epoch-ignored"))
     co_return other(Answer::kEpoch, (*at)->epoch);
   if (!(*at)->self_in)
-    co_return refuse(ErrorCode::kUnavailable, "this node is no replica of the partition");
+    co_return refuse(ErrorCode::kUnavailable, "this node is not a replica of the partition");
   switch (request.verb()) {
     case Verb::kPropose:
     case Verb::kLookUp:
@@ -318,7 +319,7 @@ Task<Reply> RegisterService::serve_placed(NodeId from, Request& request) {
 
 Task<Reply> RegisterService::serve_holder(NodeId from, Request& request) {
   if (in_flight_ >= kRegisterCallsMax)
-    co_return refuse(ErrorCode::kOverloaded, "too many writes are under way: try again");
+    co_return refuse(ErrorCode::kOverloaded, "too many writes are in progress; try again");
   Counted counted(in_flight_);
   const auto after_ms = [this](uint32_t ms) { return clock_.after(std::chrono::milliseconds(ms)); };
   if (request.verb() == Verb::kSettle) {

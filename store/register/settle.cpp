@@ -11,7 +11,8 @@ Task<Status> Holder::settle(RegisterKey key, Rank above, TimePoint deadline) {
   const RegisterKey head = head_of(key);
   const std::string store_key = register_store_key(head);
   bool turn = co_await take_turn(store_key, deadline);
-  if (!turn) co_return fail(ErrorCode::kOverloaded, "too many writes of this key: try again");
+  if (!turn)
+    co_return fail(ErrorCode::kOverloaded, "too many concurrent writes to this key; try again");
   Status done = tl::unexpected<Error>(no_quorum());
   while (calls_.in_time(deadline)) {
     auto ballot = co_await takeovers_.hold(key.partition, deadline);
@@ -44,7 +45,8 @@ Task<Result<std::optional<Entry>>> Holder::settle_change(RegisterKey key, Ballot
   RegisterKey head = head_of(key);
   const std::string store_key = register_store_key(head);
   bool turn = co_await take_turn(store_key, deadline);
-  if (!turn) co_return fail(ErrorCode::kOverloaded, "too many writes of this key: try again");
+  if (!turn)
+    co_return fail(ErrorCode::kOverloaded, "too many concurrent writes to this key; try again");
   auto settled = co_await settle_under(ballot, std::move(head), std::move(key), Rank{}, deadline);
   turns_.release(store_key);
   if (!settled) co_return tl::unexpected<Error>(std::move(settled.error().error));

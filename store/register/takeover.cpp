@@ -110,13 +110,13 @@ Task<Result<Takeovers::Promised>> Takeovers::prepare(PartitionId partition, Time
     CO_TRY_STATUS(co_await calls_.load_as_holder(request, deadline));
     CO_TRY(ReplicasRef at, calls_.replicas(partition));
     if (!at->self_in)
-      co_return fail(ErrorCode::kUnavailable, "this node is no replica of the partition");
+      co_return fail(ErrorCode::kUnavailable, "this node is not a replica of the partition");
     KvVersion after = 0;
     auto own = replica_.acceptor().partition(partition, after);
     if (own.is(ErrorCode::kCorrupt)) {
       // Nothing was done: another replica can hold it, with a quorum that does not need this one.
       co_return fail(ErrorCode::kUnavailable,
-                     "what this replica promised is damaged: " + own.error().message,
+                     "this replica's promise record is damaged: " + own.error().message,
                      std::string(kDamagedPromise));
     }
     if (!own) co_return tl::unexpected<Error>(own.error());

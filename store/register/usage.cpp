@@ -30,7 +30,7 @@ Result<Usage> decode_usage(std::string_view bytes) {
   usage.bytes = static_cast<int64_t>(r.varint());
   usage.uploads = static_cast<int64_t>(r.varint());
   if (!r.done() || format != kFormat)
-    return fail(ErrorCode::kCorrupt, "what a bucket holds cannot be read");
+    return fail(ErrorCode::kCorrupt, "cannot read the bucket usage counters");
   return usage;
 }
 
@@ -112,7 +112,7 @@ void UsageRows::add(PartitionId partition, const BucketId& bucket, const Usage& 
   if (now) *now += change;
   if (!now || now->objects < 0 || now->bytes < 0 || now->uploads < 0) {
     // A count is never worth a refused write.
-    log_warn("partition {}: what its buckets hold is counted anew", partition);
+    log_warn("partition {}: recalculating bucket usage", partition);
     batch.erase(counted_store_key(partition));
     forget(partition);
     return;
@@ -130,13 +130,13 @@ void UsageRows::add(PartitionId partition, const BucketId& bucket, const Usage& 
 
 Result<std::map<BucketId, Usage>> UsageRows::of(PartitionId partition) {
   if (!counted(partition))
-    return fail(ErrorCode::kUnavailable, "what its buckets hold is being counted");
+    return fail(ErrorCode::kUnavailable, "bucket usage is being recalculated");
   std::map<BucketId, Usage> found;
   const std::string begin = counted_store_key(partition);
   auto rows = kv_.scan(begin + '\0', prefix_end(begin));
   for (; rows->valid(); rows->next()) {
     auto bucket = BucketId::from_bytes(rows->key().substr(begin.size()));
-    if (!bucket) return fail(ErrorCode::kCorrupt, "what a bucket holds stands under a bad key");
+    if (!bucket) return fail(ErrorCode::kCorrupt, "invalid key in the bucket usage counters");
     TRY(found[*bucket], decode_usage(rows->value()));
   }
   TRY_STATUS(rows->status());
@@ -171,7 +171,7 @@ Status UsageRows::walk(PartitionId partition, State& state, size_t& left, WriteB
   }
   for (const auto& [bucket, usage] : found)
     if (usage != Usage()) add(partition, bucket, usage, batch);
-  if (!state.known) return fail(ErrorCode::kCorrupt, "what a bucket holds cannot be read");
+  if (!state.known) return fail(ErrorCode::kCorrupt, "cannot read the bucket usage counters");
   if (whole) batch.put(counted_store_key(partition), std::string(1, static_cast<char>(kFormat)));
   state.counted = whole;
   return {};

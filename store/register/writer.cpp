@@ -253,7 +253,7 @@ Task<void> RowWriter::raise_fence(PartitionId partition, Fence missed) {
   request.fence = missed;
   ++request.fence.generation;
   const Reply done = co_await replica_.answer(request);
-  if (done.answer != Answer::kYes) log_debug("a fence was not raised: {}", done.message);
+  if (done.answer != Answer::kYes) log_debug("cannot raise a bucket fence: {}", done.message);
 }
 
 Task<Result<std::vector<Attachment>>> RowWriter::attachments_of(PartitionId partition,

@@ -54,7 +54,7 @@ JobProgress Audit::progress() const {
   JobProgress progress;
   if (size_left_ == 0) return progress;
   progress.doing =
-      fmt::format("checking large partitions: {} %", 100 * size_done_ / (size_done_ + size_left_));
+      fmt::format("checking large partitions: {}%", 100 * size_done_ / (size_done_ + size_left_));
   const auto elapsed_ms = static_cast<uint64_t>(ms_of(deps_.runtime.clock.now() - began_));
   if (size_done_ > 0)
     progress.doing += fmt::format(

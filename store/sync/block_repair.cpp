@@ -82,9 +82,9 @@ BlockRepair::CatchUp BlockRepair::begin(PartitionId partition, const Replicas& r
 // A call that may go on.
 Status BlockRepair::still(const CatchUp& run) const {
   if (topology_.layout()->epoch != run.epoch)
-    return fail(ErrorCode::kStale, "the layout changed: look at the partition again");
+    return fail(ErrorCode::kStale, "the layout has changed; the partition must be checked again");
   if (runtime_.clock.now() >= run.deadline)
-    return fail(ErrorCode::kTimeout, "there was more to fetch than the time allowed");
+    return fail(ErrorCode::kTimeout, "timed out before all blocks were fetched");
   return {};
 }
 
@@ -124,7 +124,7 @@ Task<Status> BlockRepair::from_all(CatchUp& run, size_t& silent) {
     if (done) continue;
     CO_TRY_STATUS(still(run));
     if (!silent_error(done)) co_return done;
-    log_debug("no blocks of partition {} from {}: {}", run.partition, short_name(node),
+    log_debug("cannot fetch blocks of partition {} from {}: {}", run.partition, short_name(node),
               to_string(done.error()));
     silent += blocks_.restorer().may_come_back(run.partition, node);
   }
@@ -134,10 +134,11 @@ Task<Status> BlockRepair::from_all(CatchUp& run, size_t& silent) {
 Task<Result<BlockRepair::Report>> BlockRepair::catch_up(PartitionId partition, TimePoint deadline,
                                                         TimePoint since) {
   const std::optional<Turns<PartitionId>::Turn> turn = co_await turns_.take(partition, deadline);
-  if (!turn) co_return fail(ErrorCode::kTimeout, "others have the partition's blocks fetched");
+  if (!turn)
+    co_return fail(ErrorCode::kTimeout, "another task is already fetching the partition's blocks");
   const Replicas replicas = replicas_of(topology_, partition);
   if (!replicas.self_in)
-    co_return fail(ErrorCode::kInvalid, "this node is no replica of the partition");
+    co_return fail(ErrorCode::kInvalid, "this node is not a replica of the partition");
   if (!replicas.self_keeps_blocks) {
     CO_TRY(std::vector<BlockKey> lost, co_await blocks_.repairs().read_waiting(partition));
     if (!lost.empty() && all_alive(topology_, replicas.others)) {
@@ -157,7 +158,7 @@ Task<Result<BlockRepair::Report>> BlockRepair::catch_up(PartitionId partition, T
   --progress_.partitions;
   if (done && resumed &&
       (run.place->began < since || run.place->losses != checks_.losses(partition)))
-    co_return fail(ErrorCode::kTimeout, "the blocks have to be checked once more");
+    co_return fail(ErrorCode::kTimeout, "the blocks must be checked again");
   checks_.note(partition, run.place->losses, run.place->lacking, done);
   if (done.is(ErrorCode::kTimeout)) places_[partition] = std::move(run.place);
   CO_TRY_STATUS(std::move(done));
@@ -221,15 +222,16 @@ Task<Status> BlockRepair::run_through(CatchUp& run) {
     run.place->lacking = true;
     co_return fail(
         ErrorCode::kUnavailable,
-        fmt::format("block {} {} is coded, and a replica with a share of it does not answer",
-                    run.unrestored->version.hex(), run.unrestored->index));
+        fmt::format(
+            "block {} {} is erasure-coded, and a replica with a share of it is not responding",
+            run.unrestored->version.hex(), run.unrestored->index));
   }
   auto is_awaited = [&](const NodeId& node) {
     return topology_.layout()->replaced(node) || blocks_.restorer().may_come_back(partition, node);
   };
   if (silent > 0 &&
       std::cmp_equal(silent, std::count_if(run.others.begin(), run.others.end(), is_awaited)))
-    co_return fail(ErrorCode::kUnavailable, "no other replica of the partition answers");
+    co_return fail(ErrorCode::kUnavailable, "no other replica of the partition is responding");
   // The arbiter's list is not enough for a new data node.
   const ReplicaSets sets = replicas_of(topology_, partition).sets;
   const auto has_listed = [&](const NodeId& node) {
@@ -237,11 +239,12 @@ Task<Status> BlockRepair::run_through(CatchUp& run) {
   };
   if (sets.arbiter && !sets.keeps_blocks_now(topology_.self()) &&
       std::ranges::none_of(run.others, has_listed))
-    co_return fail(ErrorCode::kUnavailable, "no data node of the partition answers");
+    co_return fail(ErrorCode::kUnavailable, "no data node of the partition is responding");
   if (silent == 0) {
     Status settled = co_await queue.give_up_unneeded(std::move(waiting));
     if (!settled)
-      log_debug("repairs of partition {} stay for now: {}", partition, to_string(settled.error()));
+      log_debug("cannot cancel unneeded repairs in partition {}: {}", partition,
+                to_string(settled.error()));
   }
   co_return Status();
 }
@@ -304,7 +307,7 @@ Task<Result<FetchedBlock>> BlockRepair::restore(CatchUp& run, BlockKey key, Time
   Result<FetchedBlock> block = co_await blocks_.restorer().obtain(key, deadline);
   if (!block.is(ErrorCode::kUnavailable)) co_return block;
   const bool unneeded = co_await blocks_.restorer().is_given_back(key, deadline);
-  if (unneeded) co_return fail(ErrorCode::kNotFound, "its version was given back");
+  if (unneeded) co_return fail(ErrorCode::kNotFound, "the block's version has been reclaimed");
   if (!run.unrestored || !lacks({key.home, *run.unrestored})) run.unrestored = key.id;
   co_return block;
 }
@@ -510,12 +513,14 @@ Task<Status> BlockRepair::look_everywhere(CatchUp& run, std::vector<Wanted> want
   if (silent > 0)
     co_return fail(
         ErrorCode::kUnavailable,
-        fmt::format("block {} {} is missing here, and not every replica that may have it answers",
-                    wanted[0].id.version.hex(), wanted[0].id.index));
+        fmt::format(
+            "block {} {} is missing on this node, and a replica that may have it is not responding",
+            wanted[0].id.version.hex(), wanted[0].id.index));
   const bool is_news = !checks_.was_lacking(run.partition);  // the resync asks again and again
   for (size_t i = 0; is_news && i < wanted.size() && i < kLostLogged; ++i)
-    log_error("block {} {} of partition {} is named by a row and no replica has it",
-              wanted[i].id.version.hex(), wanted[i].id.index, run.partition);
+    log_error(
+        "block {} {} of partition {} is referenced by metadata but was not found on any replica",
+        wanted[i].id.version.hex(), wanted[i].id.index, run.partition);
   for (const Wanted& one : wanted)
     if (blocks_.repairs().on_lost)
       blocks_.repairs().on_lost({run.partition, one.id}, runtime_.clock.wall_now());

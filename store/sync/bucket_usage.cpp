@@ -70,7 +70,7 @@ Result<BucketUsage::Question> BucketUsage::decode_question(std::string_view byte
   const size_t count = r.u16();
   for (size_t i = 0; i < count && r.ok(); ++i) question.partitions.push_back(r.u16());
   if (r.ok() && !r.rest().empty()) question.bucket = BucketId::from_bytes(r.raw(BucketId::kSize));
-  if (!r.done()) return fail(ErrorCode::kInvalid, "a question for sizes cannot be read");
+  if (!r.done()) return fail(ErrorCode::kInvalid, "cannot decode a bucket usage request");
   return question;
 }
 
@@ -91,7 +91,7 @@ Status BucketUsage::decode_counts(std::string_view bytes, Counts& counts, Partit
       if (bucket) count.buckets[*bucket] = usage;
     }
   }
-  if (!r.done()) return fail(ErrorCode::kInvalid, "an answer with sizes cannot be read");
+  if (!r.done()) return fail(ErrorCode::kInvalid, "cannot decode a bucket usage reply");
   return {};
 }
 

@@ -35,9 +35,9 @@ Task<void> DiskProbe::finish() {
 std::string DiskProbe::doubt() const {
   if (!damage_.empty()) return damage_;
   if (scrub_.follows_damage() && !SEEDED_BUG("block-damage-isolated"))
-    return "a sample of its disks found damage, and the scrub has not read all blocks since";
+    return "a spot check found disk damage, and the follow-up scrub has not finished yet";
   if (reading_since_ && clock_.now() - *reading_since_ >= kDiskPatience)
-    return "a disk has not returned a sample for a minute";
+    return "a disk has not responded to a spot check for a minute";
   return metadata_error_;
 }
 
@@ -54,8 +54,8 @@ Task<Status> DiskProbe::confirm(TimePoint since, TimePoint deadline) {
   }
   if (std::string why = doubt(); !why.empty())
     co_return fail(ErrorCode::kUnavailable, std::move(why));
-  if (job_ == nullptr) co_return fail(ErrorCode::kUnavailable, "the node is starting or stopping");
-  if (!is_decided()) co_return fail(ErrorCode::kUnavailable, "a disk has not answered in time");
+  if (job_ == nullptr) co_return fail(ErrorCode::kUnavailable, "this node is starting or stopping");
+  if (!is_decided()) co_return fail(ErrorCode::kUnavailable, "a disk did not respond in time");
   if (last_round_ && !last_round_->outcome)
     co_return fail(ErrorCode::kUnavailable, last_round_->outcome.error().message);
   co_return Status();
@@ -106,7 +106,7 @@ Task<Status> DiskProbe::sample(size_t dir) {
   if (!sample.damage.empty()) {
     ++findings_;
     damage_ = sample.damage;
-    log_error("a sample of {} found damage: {}", segments_.dirs()[dir], damage_);
+    log_error("a spot check of {} found damage: {}", segments_.dirs()[dir], damage_);
     (void)co_await segments_.watch().look_at_changes();
     // No block of a failed or missing directory counts, so the other disks need no scrub.
     if (segments_.watch().is_usable(segments_.dirs()[dir])) scrub_.start_after_damage();

@@ -43,9 +43,10 @@ Task<Status> HandOver::verify_if_alone(PartitionId partition, TimePoint deadline
            co_await read_places(blocks_.segments().index(), partition, so_far.last, kHandedAtOnce));
     for (const BlockIndex::Listed& one : found) {
       if (topology_.layout()->epoch != at.epoch)
-        co_return fail(ErrorCode::kStale, "the layout changed: look at the partition again");
+        co_return fail(ErrorCode::kStale,
+                       "the layout has changed; the partition must be checked again");
       if (runtime_.clock.now() >= deadline)
-        co_return fail(ErrorCode::kTimeout, "there was more to read than the time allowed");
+        co_return fail(ErrorCode::kTimeout, "timed out before all blocks were verified");
       budget.begin();
       auto record = co_await blocks_.segments().read_record({partition, one.id});
       if (record.is(ErrorCode::kIo) || record.is(ErrorCode::kOverloaded))
@@ -90,7 +91,7 @@ Job HandOver::arbiter_job() {
   job.progress = [this] {
     JobProgress progress;
     if (arbiter_bytes_ > 0)
-      progress.doing = human_size(arbiter_bytes_) + " of blocks wait for the data nodes";
+      progress.doing = human_size(arbiter_bytes_) + " of blocks waiting to move to the data nodes";
     return progress;
   };
   return job;
@@ -108,7 +109,8 @@ Task<Status> HandOver::empty_arbiter(Scope& scope) {
     // Until then nothing can be dropped, and the debts bring the copies.
     if (all_alive(topology_, takers(at))) {
       const Status done = co_await purge(p, runtime_.clock.after(kArbiterStep));
-      if (!done) log_debug("blocks of partition {} stay: {}", p, to_string(done.error()));
+      if (!done)
+        log_debug("cannot hand over the blocks of partition {}: {}", p, to_string(done.error()));
     }
     left += blocks_.segments().index().bytes_of(p);
   }
@@ -134,7 +136,7 @@ Task<Status> HandOver::purge(PartitionId partition, TimePoint deadline) {
     more = found.size() == at_once;
     if (found.empty() || replicas.empty()) break;
     if (verified && runtime_.clock.now() >= deadline)
-      co_return fail(ErrorCode::kTimeout, "there was more to hand over than time allowed");
+      co_return fail(ErrorCode::kTimeout, "timed out before all blocks were handed over");
     after = found.back().id;
     std::vector<BlockId> ids;
     std::vector<BlockKey> keys;
@@ -153,7 +155,8 @@ Task<Status> HandOver::purge(PartitionId partition, TimePoint deadline) {
       replicas.erase(replicas.begin() + static_cast<ptrdiff_t>(i));  // not in this pass again
     }
     if (topology_.layout()->epoch != at.epoch)
-      co_return fail(ErrorCode::kStale, "the layout changed: look at the partition again");
+      co_return fail(ErrorCode::kStale,
+                     "the layout has changed; the partition must be checked again");
     if (!all) continue;
     CO_TRY_STATUS(co_await blocks_.segments().forget(std::move(keys)));
   }
@@ -181,12 +184,12 @@ Task<Status> HandOver::check_missing(PartitionId partition, Replicas at, TimePoi
              co_await blocks_.transfer().held_at(node, partition, ids, until));
       if (!std::ranges::all_of(held, is_covered))
         co_return fail(ErrorCode::kUnavailable,
-                       "a replica lacks a block whose data folder is missing or has failed here: "
-                       "mount or replace that disk, and restart this node");
+                       "a replica needs a block that is in a missing or failed data directory on "
+                       "this node; mount or replace that disk, then restart this node");
     }
     missing_checked_[partition] = {at.epoch, ids.back()};
   } while (runtime_.clock.now() < deadline);
-  co_return fail(ErrorCode::kTimeout, "there was more to hand over than time allowed");
+  co_return fail(ErrorCode::kTimeout, "timed out before all blocks were handed over");
 }
 
 // As give(), and the node reads a few of the blocks. If one is bad, it has to read all of them.
@@ -222,7 +225,8 @@ Task<Status> HandOver::give_verified(PartitionId partition, std::vector<BlockId>
     ids = std::move(lacking);
     if (brings) (void)co_await give(partition, ids, node, runtime_.clock.after(kArbiterStep));
   }
-  co_return fail(ErrorCode::kUnavailable, "a data node has no good copy of a block yet");
+  co_return fail(ErrorCode::kUnavailable,
+                 "a data node does not have an intact copy of a block yet");
 }
 
 // The node is covered for the blocks when it completes.
@@ -231,20 +235,21 @@ Task<Status> HandOver::give(PartitionId partition, std::vector<BlockId> ids, Nod
   TimePoint until = std::min(deadline, runtime_.clock.after(kHeldAnswerWithin));
   auto asked = co_await blocks_.transfer().held_at(node, partition, ids, until);
   if (!asked)
-    co_return fail(ErrorCode::kUnavailable, "a replica does not answer: " + asked.error().message);
+    co_return fail(ErrorCode::kUnavailable,
+                   "a replica is not responding: " + asked.error().message);
   const std::vector<Holding> held = std::move(*asked);
   Status all;
   for (size_t i = 0; i < ids.size(); ++i) {
     if (is_covered(held[i])) continue;
     if (runtime_.clock.now() >= deadline)
-      co_return fail(ErrorCode::kUnavailable, "there was more to hand over than time allowed");
+      co_return fail(ErrorCode::kUnavailable, "timed out before all blocks were handed over");
     BlockKey key{partition, ids[i]};
     Status brought = co_await blocks_.transfer().bring(key, node);
     // Dropped here meanwhile, or found bad and set aside: there is nothing to hand over any more.
     // That the other one answered 'corrupt' says nothing of the copy here.
     if (brought || !blocks_.segments().index().has(key)) continue;
     all = fail(ErrorCode::kUnavailable,
-               "a replica does not take a block: " + brought.error().message);
+               "cannot send a block to a replica: " + brought.error().message);
     // It may need the next block to become covered for this one.
     if (!brought.is(ErrorCode::kConflict)) break;
   }

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <chrono>
 
+#include "base/core/human.h"
 #include "base/core/log.h"
 #include "proto/rows.pb.h"
 #include "store/meta/range_scan.h"
@@ -61,7 +62,8 @@ std::string describe(const ObjectName& object) {
 void Losses::object_lost(ObjectName object) {
   if (objects_.size() >= kObjectsMax) return;
   auto [at, fresh] = objects_.try_emplace(std::move(object), runtime_.clock.wall_now());
-  if (fresh) log_error("{}: no node has a good copy of all its data", describe(at->first));
+  if (fresh)
+    log_error("{}: part of the object's data has no intact copy on any node", describe(at->first));
 }
 
 void Losses::block_lost(const BlockKey& block, WallTime since) {
@@ -85,7 +87,8 @@ Job Losses::job() {
   job.due = [this] { return !unnamed_.empty() || !objects_.empty(); };
   job.progress = [this] {
     JobProgress progress;
-    if (!objects_.empty()) progress.doing = std::to_string(objects_.size()) + " objects lost data";
+    if (!objects_.empty())
+      progress.doing = human_count(objects_.size(), "object") + " with lost data";
     return progress;
   };
   job.warns = true;
@@ -191,7 +194,7 @@ Task<void> Losses::look_again() {
                       whole.is(ErrorCode::kNoSuchBucket);
     if (!whole && !gone) continue;
     objects_.erase(object);
-    log_info("{}: nothing is lost any more", describe(object));
+    log_info("{}: no longer affected by data loss", describe(object));
   }
 }
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/core/codec.h"
+#include "base/core/human.h"
 #include "base/core/log.h"
 #include "store/block/block_loads.h"
 #include "store/meta/range_scan.h"
@@ -79,13 +80,13 @@ Result<Orphans::Question> Orphans::decode(std::string_view bytes) {
   question.epoch = r.u32();
   question.home = r.u32();
   uint64_t count = r.varint();
-  if (count > kJudgedAtOnce) return fail(ErrorCode::kInvalid, "too many versions in one question");
+  if (count > kJudgedAtOnce) return fail(ErrorCode::kInvalid, "too many versions in one request");
   for (uint64_t i = 0; i < count && r.ok(); ++i) {
     auto version = VersionId::from_bytes(r.raw(VersionId::kSize));
     bool part = r.u8() == 1;
     if (version) question.suspects.push_back({*version, part});
   }
-  if (!r.done()) return fail(ErrorCode::kInvalid, "a question about orphans does not decode");
+  if (!r.done()) return fail(ErrorCode::kInvalid, "cannot decode an orphan check request");
   return question;
 }
 
@@ -106,7 +107,7 @@ Job Orphans::job(std::function<Duration(Duration)> stretch) {
   job.progress = [this] {
     JobProgress progress;
     progress.doing = at_ ? "partition " + std::to_string(*at_)
-                         : std::to_string(dropped_) + " versions of failed uploads dropped";
+                         : human_count(dropped_, "failed upload") + " cleaned up";
     return progress;
   };
   return job;
@@ -118,10 +119,12 @@ Task<Status> Orphans::pass(Scope& scope) {
   for (PartitionId home = 0; home < partitions && !scope.stop_requested(); ++home) {
     at_ = home;
     auto swept = co_await sweep(home);
-    if (!swept) log_debug("orphans of partition {}: {}", home, to_string(swept.error()));
+    if (!swept)
+      log_debug("cannot clean up orphaned data in partition {}: {}", home,
+                to_string(swept.error()));
     if (!swept && first) first = tl::unexpected<Error>(std::move(swept).error());
     if (swept && *swept > 0)
-      log_info("partition {}: {} versions of failed uploads were dropped", home, *swept);
+      log_info("partition {}: cleaned up {}", home, human_count(*swept, "failed upload"));
     co_await runtime_.loop.yield();
   }
   at_.reset();
@@ -134,7 +137,8 @@ Task<Result<size_t>> Orphans::sweep(PartitionId home) {
   // A member that is away may keep a hint that names a version (store/merged).
   for (const Member& member : topology_.layout()->current.members) {
     if (!topology_.alive(member.id))
-      co_return fail(ErrorCode::kUnavailable, "a node is away: what it keeps may name a block");
+      co_return fail(ErrorCode::kUnavailable,
+                     "a node is offline, and its metadata may still reference the blocks");
   }
   CO_TRY(Suspects left, co_await suspects(home));
   // Before the replicas judge: a hint that is handed over meanwhile is a row of theirs then.
@@ -267,7 +271,7 @@ Task<Result<std::vector<Orphans::Answer>>> Orphans::await_look(NodeId judge, Que
   (void)co_await look->done.wait_until(runtime_.clock, runtime_.clock.after(kStillLookingAfter));
   // Another message of the judge may have lifted a refusal, or written it again, during the look.
   if (looks_[judge].lock() != look)
-    co_return fail(ErrorCode::kStale, "the judge has sent another question");
+    co_return fail(ErrorCode::kStale, "the orphan check was superseded by a newer request");
   co_return look->answers;
 }
 
@@ -336,7 +340,7 @@ Task<Status> Orphans::nobody_keeps_hints(PartitionId home) {
     CO_TRY(std::vector<Answer> answers, co_await ask(node, std::move(question)));
     if (answers.front() != Answer::kRefused)
       co_return fail(ErrorCode::kUnavailable,
-                     "a node keeps rows for others: they may name a block");
+                     "a node has undelivered writes that may still reference the blocks");
   }
   co_return Status();
 }
@@ -349,7 +353,7 @@ Task<Result<std::vector<Orphans::Answer>>> Orphans::ask(NodeId node, Question qu
   request.head = encode(question);
   CO_TRY(PeerMessage reply, co_await peers_.call(node, PeerService::kOrphans, std::move(request),
                                                  runtime_.clock.after(kAskTimeout)));
-  if (reply.head.size() != count) co_return fail(ErrorCode::kInvalid, "an answer of wrong length");
+  if (reply.head.size() != count) co_return fail(ErrorCode::kInvalid, "unexpected reply length");
   std::vector<Answer> answers;
   for (char c : reply.head) answers.push_back(static_cast<Answer>(c));
   co_return answers;
@@ -420,7 +424,7 @@ Task<Result<PeerMessage>> Orphans::serve(NodeId from, PeerMessage request) {
       co_return reply;
     }
   }
-  co_return fail(ErrorCode::kInvalid, "an unknown question about orphans: upgrade this node");
+  co_return fail(ErrorCode::kInvalid, "unknown type of orphan check request; upgrade this node");
 }
 
 }  // namespace covey

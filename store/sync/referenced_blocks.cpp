@@ -60,7 +60,7 @@ Task<Result<NamedBlocks::Some>> missed_referenced_blocks(Clock& clock, const Top
                                      versions[i], found);
     answered = answered || listed;
   }
-  if (!answered) co_return fail(ErrorCode::kUnavailable, "no other replica lists its blocks");
+  if (!answered) co_return fail(ErrorCode::kUnavailable, "no other replica returned a block list");
   NamedBlocks::Some some;
   for (const auto& [id, bytes] : found) some.blocks.push_back({id, bytes});
   co_return some;

@@ -98,10 +98,10 @@ Job Resync::job() {
     Progress now = progress();
     JobProgress progress;
     if (now.behind > 0)
-      progress.doing = fmt::format("{} of {} partitions may lack something{}{}", now.behind,
+      progress.doing = fmt::format("{} of {} partitions may be out of date{}{}", now.behind,
                                    now.partitions, now.why.empty() ? "" : ": ", now.why);
     else if (running_ > 0)
-      progress.doing = "compares partitions with their other replicas";
+      progress.doing = "comparing partitions with other replicas";
     return progress;
   };
   return job;
@@ -238,7 +238,8 @@ Task<void> Resync::trim_logs() {
 Task<void> Resync::sync_control(NodeId node) {
   Status synced = co_await control_.sync_with(node);
   if (!synced)
-    log_debug("control tables: {} did not answer: {}", short_name(node), to_string(synced.error()));
+    log_debug("cannot synchronize the control tables with {}: {}", short_name(node),
+              to_string(synced.error()));
 }
 
 // Rows that others said are committed, and that never came.
@@ -373,7 +374,8 @@ Task<Status> Resync::work_on_rows(PartitionId partition, Pass& pass) {
     changed_blocks->forget(partition);
   if (report.is(ErrorCode::kTimeout)) co_return tl::unexpected<Error>(report.error());
   const auto at = states_.find(partition);
-  if (at == states_.end()) co_return fail(ErrorCode::kStale, "this node has left the partition");
+  if (at == states_.end())
+    co_return fail(ErrorCode::kStale, "this node is no longer a replica of the partition");
   State& state = at->second;
   if (report) state.left = report->left;
   state.why = report ? report->why : to_string(report.error());
@@ -434,7 +436,7 @@ Task<void> Resync::work(PartitionId partition) {
   const bool caught_up = done.has_value();
   bool paused = done.is(ErrorCode::kTimeout);
   if (!done && !paused)
-    log_debug("partition {} is not caught up: {}", partition, to_string(done.error()));
+    log_debug("partition {} has not caught up: {}", partition, to_string(done.error()));
   if (pass->complete && !pass->collected) {
     const TimePoint until = runtime_.clock.after(settings_.work);
     const auto collected = co_await rows_.collect_tombstones(partition, until);

@@ -46,7 +46,8 @@ Task<Result<RowSyncReport>> RowCatchUp::catch_up(PartitionId partition, TimePoin
                                                  std::optional<RowComparison>* paused,
                                                  Compare what) {
   const std::optional<Turns<PartitionId>::Turn> turn = co_await turns_.take(partition, deadline);
-  if (!turn) co_return fail(ErrorCode::kTimeout, "others have the partition's rows compared");
+  if (!turn)
+    co_return fail(ErrorCode::kTimeout, "another task is already comparing the partition's rows");
   CO_TRY(Replicas at, peers_.place(partition));
   std::optional<Session> unkept;
   std::optional<Session>& session = paused ? *paused : unkept;
@@ -56,12 +57,12 @@ Task<Result<RowSyncReport>> RowCatchUp::catch_up(PartitionId partition, TimePoin
   for (bool first = true; next_walk(*session); first = false) {
     if (peers_.stopped()) co_return fail(ErrorCode::kCancelled, "this node is stopping");
     if (!first && peers_.over(deadline))
-      co_return fail(ErrorCode::kTimeout, "the comparison is not finished yet");
+      co_return fail(ErrorCode::kTimeout, "the comparison has not finished yet");
     Walk& walk = *next_walk(*session);
     const Status done = co_await step(*session, walk);
     walk.left += std::exchange(session->report.left, 0);
     if (!peers_.current(session->at))
-      co_return fail(ErrorCode::kStale, "the layout has changed: compare again");
+      co_return fail(ErrorCode::kStale, "the layout has changed; the comparison must be repeated");
     if (done.is(ErrorCode::kNoSpace) || done.is(ErrorCode::kCorrupt) || done.is(ErrorCode::kIo)) {
       session.reset();
       co_return tl::unexpected<Error>(done.error());
@@ -74,7 +75,7 @@ Task<Result<RowSyncReport>> RowCatchUp::catch_up(PartitionId partition, TimePoin
       walk.abandoned = true;
       skip_joining_replicas(*session, peers_.self());
       session->report.why =
-          "comparing with " + node_name(walk.node) + ": " + to_string(done.error());
+          "cannot compare with " + node_name(walk.node) + ": " + to_string(done.error());
       log_debug("partition {}: {}", partition, session->report.why);
     }
   }
@@ -146,7 +147,8 @@ RowSyncReport RowCatchUp::finish(Session& session) {
   report.peers_done = done.size() - 1;
   report.quorum = session.at.sets.quorum(done);
   if (report.complete()) report.why.clear();
-  if (report.left > 0 && report.why.empty()) report.why = "rows in doubt are not settled";
+  if (report.left > 0 && report.why.empty())
+    report.why = "some writes with an uncertain outcome have not been settled yet";
   // As of the start: what came since may have come behind the walk.
   if (session.check_attachments && report.complete() && report.peers_by_log == 0)
     attachments_checked_[session.partition] = session.changes;
@@ -171,7 +173,7 @@ Task<Result<size_t>> RowCatchUp::bring(PartitionId partition, std::vector<Commit
     if (places.empty()) break;
     Status pulled = co_await pull(session, node, places);
     if (!peers_.current(session.at))
-      co_return fail(ErrorCode::kStale, "the layout has changed: compare again");
+      co_return fail(ErrorCode::kStale, "the layout has changed; the comparison must be repeated");
     if (pulled.is(ErrorCode::kNoSpace) || pulled.is(ErrorCode::kCorrupt))
       co_return tl::unexpected<Error>(pulled.error());
   }
@@ -222,7 +224,7 @@ Task<Status> RowCatchUp::compare_page(Session& session, Walk& walk) {
   CO_TRY(SyncReply reply,
          co_await peers_.ask(walk.node, std::move(request), peers_.step(session.deadline)));
   if (reply.same.size() != page.ranges.size())
-    co_return fail(ErrorCode::kInvalid, "an answer about other ranges than asked for");
+    co_return fail(ErrorCode::kInvalid, "the reply does not match the requested ranges");
   for (size_t i = 0; i < page.ranges.size(); ++i) {
     if (!reply.same[i]) walk.differing.push_back({walk.behind, page.ranges[i].end});
     walk.behind = page.ranges[i].end;
@@ -248,7 +250,7 @@ Task<Status> RowCatchUp::bring_range(Session& session, Walk& walk) {
   std::string end = walk.by_log ? theirs.position().encode() : range.to;
   if (theirs.cut && !walk.by_log) end = theirs.marks.empty() ? "" : theirs.marks.back().place;
   if (theirs.cut && end <= range.behind)
-    co_return fail(ErrorCode::kInvalid, "a list that ends before it begins");
+    co_return fail(ErrorCode::kInvalid, "the returned list ends before the start of the range");
   auto own_marks = [&] {
     if (!walk.by_log)
       return own_.marks(session.partition, range.behind, end, 2 * own_.sizes.page_rows);
@@ -291,7 +293,7 @@ Task<void> RowCatchUp::tell_fence(Session& session, RowMark mark) {
   Fence fence{BucketId::from_bytes(key->key).value_or(BucketId{}), mark.rank.seq};
   const TimePoint until = peers_.step(session.deadline);
   Status told = co_await registers_.fence(session.partition, fence, until);
-  if (!told) log_debug("a fence did not reach the other replica: {}", told.error().message);
+  if (!told) log_debug("cannot send a bucket fence to the other replica: {}", told.error().message);
 }
 
 Task<Status> RowCatchUp::pull(Session& session, NodeId node, std::vector<std::string> places) {
@@ -309,7 +311,7 @@ Task<Status> RowCatchUp::pull(Session& session, NodeId node, std::vector<std::st
     if (answer || answer.is(ErrorCode::kTimeout)) peers_.pull_took(node, count, took);
     CO_TRY(SyncReply reply, std::move(answer));
     if (reply.looked_at == 0 || reply.looked_at > count)
-      co_return fail(ErrorCode::kInvalid, "an answer about other rows than asked for");
+      co_return fail(ErrorCode::kInvalid, "the reply does not match the requested rows");
     at += reply.looked_at;
     CO_TRY_STATUS(co_await take(session, std::move(reply.rows)));
     co_await peers_.rest_since(asked);
@@ -336,7 +338,7 @@ Task<Status> RowCatchUp::take(Session& session, std::vector<PulledRow> rows) {
         batch.push_back({std::move(key), std::move(row.entry), std::move(row.attachments)});
       } else {
         ++session.report.left;
-        session.report.why = "the data of a row: " + to_string(complete.error());
+        session.report.why = "cannot fetch the data of a row: " + to_string(complete.error());
       }
     }
     if (bytes < kTakeBytes && i + 1 < rows.size()) continue;
@@ -395,7 +397,7 @@ Task<Status> RowCatchUp::repair_attachments(Session& session, std::vector<std::s
     Status complete = co_await complete_attachments(session, row);
     if (!complete) {
       ++session.report.left;
-      session.report.why = "the data of a row: " + to_string(complete.error());
+      session.report.why = "cannot fetch the data of a row: " + to_string(complete.error());
       continue;
     }
     if (row.attachments.empty()) continue;
@@ -439,7 +441,7 @@ Task<void> RowCatchUp::settle_row(RegisterKey key, Rank above, TimePoint deadlin
   if (settled) {
     ++report.settled;
   } else {
-    report.why = "a row in doubt is not written again: " + to_string(settled.error());
+    report.why = "cannot settle a write with an uncertain outcome: " + to_string(settled.error());
   }
 }
 

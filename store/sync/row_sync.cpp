@@ -23,7 +23,7 @@ Task<Result<std::vector<bool>>> RowSync::same_roots(NodeId node,
   request.partitions = partitions;
   CO_TRY(SyncReply reply, co_await peers_.ask(node, std::move(request), deadline));
   if (reply.roots.size() != partitions.size())
-    co_return fail(ErrorCode::kInvalid, "an answer about other partitions than asked for");
+    co_return fail(ErrorCode::kInvalid, "the reply does not match the requested partitions");
   std::vector<bool> same;
   for (size_t i = 0; i < partitions.size(); ++i) {
     if (what == Compare::kChanges) {

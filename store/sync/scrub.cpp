@@ -85,7 +85,7 @@ Result<Scrub::State> Scrub::decode(const std::string& value) {
   done.version = VersionId::from_bytes(r.raw(VersionId::kSize)).value_or(VersionId{});
   done.index = r.u32();
   if (flags & 8) state.done = done;
-  if (!known || !r.done()) return fail(ErrorCode::kCorrupt, "the scrub's position does not decode");
+  if (!known || !r.done()) return fail(ErrorCode::kCorrupt, "cannot decode the scrub position");
   return state;
 }
 
@@ -107,7 +107,7 @@ void Scrub::keep() {
   WriteBatch batch;
   batch.put(node_row_key(kStateRow), std::move(value));
   Status kept = kv_.write_unlogged(std::move(batch));
-  if (!kept) log_debug("the scrub's position was not kept: {}", to_string(kept.error()));
+  if (!kept) log_debug("cannot save the scrub position: {}", to_string(kept.error()));
 }
 
 Scrub::Progress Scrub::progress() const {
@@ -190,7 +190,7 @@ Job Scrub::job() {
     progress.paused = state_.paused;
     if (!state_.running) return progress;
     progress.doing = "partition " + std::to_string(state_.home);
-    if (!state_.paused && !may_read()) progress.doing += ", waits for scrub_hours";
+    if (!state_.paused && !may_read()) progress.doing += ", waiting for the scrub_hours window";
     progress.done = state_.checked_bytes, progress.total = blocks_.segments().index().live_bytes();
     if (may_read() && read_for_ >= kSpeedKnownAfter && read_bytes_ > 0 &&
         progress.done < progress.total) {
@@ -224,7 +224,7 @@ Task<Status> Scrub::pass(Scope& scope) {
   ++state_.passes;
   state_.finished_ms = runtime_.clock.wall_now().ms;
   keep();
-  log_info("scrub: {} blocks of {} MiB verified, {} were bad", state_.checked_blocks,
+  log_info("scrub: verified {} ({} MiB), {} corrupt", human_count(state_.checked_blocks, "block"),
            state_.checked_bytes >> 20, state_.bad_blocks);
   co_return Status();
 }
@@ -244,7 +244,7 @@ Task<void> Scrub::check_partition(Scope& scope, WorkBudget& budget) {
         co_await read_places(blocks_.segments().index(), home, state_.done, kScrubbedAtOnce);
     if (begun_ != mine) co_return;
     if (!found) {
-      log_warn("scrub: partition {} cannot be listed: {}", home, to_string(found.error()));
+      log_warn("scrub: cannot list partition {}: {}", home, to_string(found.error()));
       (void)co_await scope.sleep(runtime_.clock, kScrubRelistAfter);
       co_return;  // a pass that skipped it would not be complete
     }

@@ -57,7 +57,7 @@ Task<Result<SettleReport>> Settler::settle(PartitionId partition, TimePoint dead
     // What this replica tells itself must be as durable as what others tell.
     CO_TRY_STATUS(co_await kv_.durable(kv_.visible_version()));
     if (!peers_.current(session.at))
-      co_return fail(ErrorCode::kStale, "the layout has changed: settle again");
+      co_return fail(ErrorCode::kStale, "the layout has changed; settling must be repeated");
     for (size_t i = 0; i < page.ranges.size(); ++i) {
       std::vector<NodeId> same{peers_.self()};
       for (const SyncPeers::Answer& one : verdicts)
@@ -80,8 +80,8 @@ Status Settler::advance(const Session& session, const SettleReport& report,
                         const std::string& place) {
   if (report.left == 0) cursors_[session.partition] = {session.at.epoch, place};
   if (place.empty() || !peers_.over(session.deadline)) return {};
-  if (report.left > 0) return fail(ErrorCode::kUnavailable, "some rows are not settled yet");
-  return fail(ErrorCode::kTimeout, "settling is not finished yet");
+  if (report.left > 0) return fail(ErrorCode::kUnavailable, "some rows have not been settled yet");
+  return fail(ErrorCode::kTimeout, "settling has not finished yet");
 }
 
 Task<Status> Settler::settle_range(Session& session, SettleReport& report, std::string behind,
@@ -101,14 +101,15 @@ Task<Status> Settler::settle_range(Session& session, SettleReport& report, std::
     std::vector<SyncPeers::Answer> lists = co_await peers_.ask_others(session.at, request, until);
     CO_TRY_STATUS(co_await kv_.durable(kv_.visible_version()));
     if (!peers_.current(session.at))
-      co_return fail(ErrorCode::kStale, "the layout has changed: settle again");
+      co_return fail(ErrorCode::kStale, "the layout has changed; settling must be repeated");
     if (!own) co_return tl::unexpected<Error>(own.error());
     lists.push_back({peers_.self(), std::move(*own)});
     std::vector<NodeId> answered;
     for (const SyncPeers::Answer& one : lists) answered.push_back(one.node);
     if (!sets.quorum(answered) && !SEEDED_BUG("sync-settle-below-quorum"))
       co_return fail(ErrorCode::kUnavailable,
-                     "no quorum of the partition's replicas in the old and the new layout answers");
+                     "too few of the partition's replicas responded for a quorum in both the old "
+                     "and the new layout");
     // Only up to the smallest last place of the lists that were cut.
     more = false;
     std::string end = to;
@@ -178,7 +179,7 @@ Task<void> Settler::settle_place(Session& session, std::string place, RowMark hi
     Fence fence{BucketId::from_bytes(key->key).value_or(BucketId{}), highest.rank.seq};
     settled = co_await registers_.fence(session.partition, fence, until);
   } else if (joined(registers_.tables(), key->table)) {
-    settled = fail(ErrorCode::kUnavailable, "rows of available buckets cannot be spread yet");
+    settled = fail(ErrorCode::kUnavailable, "rows of available buckets cannot be distributed yet");
     if (spread) settled = co_await spread(std::move(*key), until);
   } else {
     settled = co_await registers_.settle_key(std::move(*key), below(highest.rank), until);

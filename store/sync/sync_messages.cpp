@@ -137,7 +137,8 @@ Result<SyncRequest> decode_sync_request(std::string_view bytes) {
   q.to = std::string(r.bytes());
   good = good && read_ranges(r, q.ranges) && read_places(r, q.places);
   if (!good || !r.done())
-    return fail(ErrorCode::kInvalid, "a malformed sync message: do the nodes run one version?");
+    return fail(ErrorCode::kInvalid,
+                "malformed sync message; check that all nodes are running the same version");
   return q;
 }
 
@@ -171,7 +172,8 @@ Result<SyncReply> decode_sync_reply(std::string_view bytes) {
   good = good && read_rows(r, reply.rows);
   reply.floor = read_rank(r);
   if (!good || !r.done())
-    return fail(ErrorCode::kInvalid, "a malformed sync reply: do the nodes run one version?");
+    return fail(ErrorCode::kInvalid,
+                "malformed sync reply; check that all nodes are running the same version");
   return reply;
 }
 

@@ -19,7 +19,7 @@ Result<Replicas> SyncPeers::place(PartitionId partition) const {
   if (!layout || partition >= layout->current.partitions())
     return fail(ErrorCode::kInvalid, "the layout has no such partition");
   Replicas at = replicas_of(topology_, partition);
-  if (!at.self_in) return fail(ErrorCode::kInvalid, "this node is no replica of the partition");
+  if (!at.self_in) return fail(ErrorCode::kInvalid, "this node is not a replica of the partition");
   return at;
 }
 
@@ -36,7 +36,7 @@ Task<Result<SyncReply>> SyncPeers::ask(NodeId node, SyncRequest request, TimePoi
   }
   CO_TRY(SyncReply reply, decode_sync_reply(raw->head));
   if (reply.epoch_differs || reply.epoch != epoch)
-    co_return fail(ErrorCode::kUnavailable, "the other replica works under another layout epoch");
+    co_return fail(ErrorCode::kUnavailable, "the other replica is using a different layout epoch");
   co_return std::move(reply);
 }
 

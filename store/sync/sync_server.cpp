@@ -8,7 +8,8 @@ Task<Result<PeerMessage>> SyncServer::serve(NodeId from, PeerMessage message) {
   CO_TRY(SyncRequest request, decode_sync_request(message.head));
   std::shared_ptr<const LayoutState> layout = topology_.layout();
   if (!layout || peers_.stopped())
-    co_return fail(ErrorCode::kUnavailable, "this node does not compare rows now");
+    co_return fail(ErrorCode::kUnavailable,
+                   "this node is not accepting sync requests at the moment");
   PeerMessage out;
   if (request.verb == SyncVerb::kReconnected) {
     reconnected_.insert(from);
@@ -19,7 +20,7 @@ Task<Result<PeerMessage>> SyncServer::serve(NodeId from, PeerMessage message) {
   const bool placed = request.verb == SyncVerb::kRoots || request.verb == SyncVerb::kLogEnds ||
                       peers_.place(request.partition).has_value();
   if (request.epoch == epoch && !placed)
-    co_return fail(ErrorCode::kInvalid, "this node is no replica of the partition");
+    co_return fail(ErrorCode::kInvalid, "this node is not a replica of the partition");
   if (request.epoch == epoch) {
     CO_TRY(reply, co_await answer(from, std::move(request)));
     // What is told must not be forgotten.
@@ -51,7 +52,7 @@ Task<Result<SyncReply>> SyncServer::answer(NodeId from, SyncRequest request) {
     case SyncVerb::kReadLog: co_return co_await kv_.read([&] { return own_.changes(request); });
     case SyncVerb::kReconnected: break;
   }
-  co_return fail(ErrorCode::kInvalid, "an unknown sync message: upgrade this node");
+  co_return fail(ErrorCode::kInvalid, "unknown sync message type; upgrade this node");
 }
 
 Task<Result<SyncReply>> SyncServer::answer_roots(SyncRequest request) {

@@ -54,7 +54,7 @@ Task<Result<size_t>> TombstoneCollector::collect(PartitionId partition, TimePoin
     walks_[partition] = walk;
     if (walk.behind.empty()) co_return dropped;
     if (peers_.over(deadline))
-      co_return fail(ErrorCode::kTimeout, "collecting tombstones is not finished yet");
+      co_return fail(ErrorCode::kTimeout, "tombstone collection has not finished yet");
   }
 }
 

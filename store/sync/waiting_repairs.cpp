@@ -4,6 +4,7 @@
 #include <chrono>
 #include <set>
 
+#include "base/core/human.h"
 #include "base/core/log.h"
 #include "store/block/block_loads.h"
 #include "store/sync/named_versions.h"
@@ -59,8 +60,9 @@ Task<Status> WaitingRepairs::give_up_unneeded(std::vector<BlockKey> waiting) {
     return named.contains(key.id.version) || blocks_.segments().index().has(key);
   });
   if (waiting.empty()) co_return Status();
-  log_info("partition {}: {} bad blocks are on no other node, and no row names them", partition_,
-           waiting.size());
+  log_info(
+      "partition {}: skipping the repair of {} that no other node has and no metadata references",
+      partition_, human_count(waiting.size(), "corrupt block"));
   blocks_.repairs().give_up(waiting);
   co_return Status();
 }

@@ -179,7 +179,7 @@ class ExtentReader : public BodyReader {
         planned += extent.size();
       }
       if (planned == 0)
-        co_return fail(ErrorCode::kCorrupt, "a manifest is shorter than its object");
+        co_return fail(ErrorCode::kCorrupt, "the manifest does not cover the whole object");
       at_ += planned;
     }
     co_return Status();
@@ -190,7 +190,7 @@ class ExtentReader : public BodyReader {
     if (extent.has_cipher()) {
       CHECK(keys_);
       if (extent.offset() + extent.size() > extent.cipher().size())
-        co_return fail(ErrorCode::kCorrupt, "an extent is longer than its body");
+        co_return fail(ErrorCode::kCorrupt, "an extent exceeds the size of the encrypted data");
       CO_TRY(BodyKey key,
              co_await keys_->open(extent.cipher(), extent.version(), client_key_, deadline()));
       cipher = std::make_shared<const BodyCipher>(key.cipher, key.key, key.is_private);
@@ -204,7 +204,7 @@ class ExtentReader : public BodyReader {
     if (cipher) {
       CO_TRY(Blob plain, cipher->open(piece.memory.view(), 0));
       if (plain.size() != extent.cipher().size())
-        co_return fail(ErrorCode::kCorrupt, "an inline body is too short");
+        co_return fail(ErrorCode::kCorrupt, "inline object data has the wrong size");
       piece.memory = plain.slice(extent.offset(), extent.size());
     }
     pieces_.push_back(std::move(piece));

@@ -127,12 +127,12 @@ Task<Result<rows::ManifestChunk>> read_chunk(Registers& registers, PartitionId p
                                              rows::HeadRow head, uint32_t chunk,
                                              TimePoint deadline) {
   auto version = VersionId::from_bytes(head.version());
-  if (!version) co_return fail(ErrorCode::kCorrupt, "a head without a version");
+  if (!version) co_return fail(ErrorCode::kCorrupt, "an object row has no valid version ID");
   CO_TRY(std::string bytes, co_await registers.read_attachment(
                                 partition, *version, manifest_suffix(head, chunk), deadline));
   rows::ManifestChunk message;
   if (!message.ParseFromString(bytes))
-    co_return fail(ErrorCode::kCorrupt, "a manifest chunk does not decode");
+    co_return fail(ErrorCode::kCorrupt, "cannot decode a manifest chunk");
   co_return message;
 }
 

@@ -30,11 +30,11 @@ Task<Error> ObjectData::why_missing(Source source, Error error, TimePoint deadli
     const std::string version = source.bucket->has_versions() ? *source.asked_version : "";
     if (on_lost) on_lost({source.bucket->name, source.key, version});
     co_return Error{
-        ErrorCode::kCorrupt, "no node has a good copy of some of the object's data", {}};
+        ErrorCode::kCorrupt, "part of the object's data has no intact copy on any node", {}};
   }
   if (now || now.is(ErrorCode::kNoSuchKey) || now.is(ErrorCode::kNoSuchVersion) ||
       now.is(ErrorCode::kNoSuchBucket))
-    co_return Error{ErrorCode::kUnavailable, "the object was replaced while it was read", {}};
+    co_return Error{ErrorCode::kUnavailable, "the object was replaced while it was being read", {}};
   co_return std::move(now).error();
 }
 
@@ -73,7 +73,7 @@ Task<Status> ObjectData::load_inline_body(HeadAt& head, TimePoint deadline) {
   const uint64_t size = head.row.has_cipher() ? sealed_bytes(head.row.size()) : head.row.size();
   if (head.inline_body->size() < size) head.inline_body->append(head.row.inline_tail());
   if (head.inline_body->size() != size)
-    co_return fail(ErrorCode::kCorrupt, "an inline body is too short");
+    co_return fail(ErrorCode::kCorrupt, "inline object data has the wrong size");
   co_return Status();
 }
 
@@ -146,7 +146,7 @@ Task<Status> ObjectData::check_blocks(HeadAt& head, const std::vector<rows::Mani
   for (auto& [home, ids] : blocks) {
     bool lost = co_await blocks_.lost(home, std::move(ids), step(runtime_.clock, ask_until));
     if (!lost) continue;
-    Error missing{ErrorCode::kNotFound, "no replica has a good copy of a block", {}};
+    Error missing{ErrorCode::kNotFound, "a block has no intact copy on any replica", {}};
     Error why =
         co_await why_missing(source_of(head), std::move(missing), step(runtime_.clock, deadline));
     co_return tl::unexpected<Error>(std::move(why));

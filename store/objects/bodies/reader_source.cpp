@@ -19,7 +19,8 @@ Task<Result<Blob>> ReaderSource::next(size_t max_bytes) {
     CO_TRY(left_, co_await reader_->next());
     read_ += left_.size();
     if (left_.empty() ? read_ != size_ : read_ > size_)
-      co_return fail(ErrorCode::kIncompleteBody, "the body has another length than its object");
+      co_return fail(ErrorCode::kIncompleteBody,
+                     "the length of the data does not match the object size");
   }
   size_t take = std::min(max_bytes, left_.size());
   Blob piece = left_.slice(0, take);

@@ -11,7 +11,8 @@ static constexpr int kStaleRetriesMax = 4;
 
 // Not kStale: callers take that for a change of their object.
 static tl::unexpected<Error> keeps_changing() {
-  return fail(ErrorCode::kUnavailable, "the bucket's settings keep changing: try again");
+  return fail(ErrorCode::kUnavailable,
+              "the bucket's settings changed repeatedly during the request; try again");
 }
 
 Task<Result<OpenBucket>> BucketRows::writable(OpenBucket at, TimePoint deadline) {

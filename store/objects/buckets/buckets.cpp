@@ -25,7 +25,7 @@ constexpr size_t kBucketsMax = 100000;
 Task<Result<BucketRef>> Buckets::create(NewBucket bucket, TimePoint deadline) {
   const std::string &name = bucket.name, &owner = bucket.owner;
   if (bucket.consistency == Consistency::kAvailable && !available_)
-    co_return fail(ErrorCode::kNotImplemented, "this store has no available buckets");
+    co_return fail(ErrorCode::kNotImplemented, "this node does not support available buckets");
   if (bucket.consistency == Consistency::kAvailable && prepare_available) {
     CO_TRY_STATUS(co_await prepare_available(deadline));
   }
@@ -52,11 +52,12 @@ Task<Result<BucketRef>> Buckets::create(NewBucket bucket, TimePoint deadline) {
     CO_TRY(rows::BucketRow there, co_await directory_.row(name, step(runtime_.clock, deadline)));
     if (there.owner() == owner && there.available() != row.available())
       co_return fail(ErrorCode::kBucketAlreadyExists,
-                     "You have this bucket already, and its consistency cannot be changed.",
+                     "You already own this bucket, and its consistency cannot be changed.",
                      "BucketAlreadyExists");
     if (there.owner() == owner)
-      co_return fail(ErrorCode::kBucketAlreadyOwnedByYou, "you have this bucket already");
-    co_return fail(ErrorCode::kBucketAlreadyExists, "somebody else has this bucket");
+      co_return fail(ErrorCode::kBucketAlreadyOwnedByYou, "you already own this bucket");
+    co_return fail(ErrorCode::kBucketAlreadyExists,
+                   "the bucket already exists and is owned by another user");
   }
   CO_TRY(std::string done, std::move(reply));
   BucketRef made = directory_.remember(name, row);
@@ -90,7 +91,7 @@ Task<Result<std::vector<BucketRef>>> Buckets::all(TimePoint deadline) {
     for (const RangeItem& item : page.items) {
       rows::BucketRow row;
       if (!row.ParseFromString(item.row))
-        co_return fail(ErrorCode::kCorrupt, "a bucket row does not decode");
+        co_return fail(ErrorCode::kCorrupt, "cannot decode a bucket row");
       found.push_back(bucket_from_row(item.key, row, partitions));
     }
     if (!page.truncated) break;
@@ -204,7 +205,7 @@ Task<Result<bool>> Buckets::is_empty(std::string name, rows::BucketRow row, Time
 // cut off might. Hints and rows on their way count as held.
 Task<Status> Buckets::delete_available(std::string name, rows::BucketRow row, TimePoint deadline) {
   if (!available_)
-    co_return fail(ErrorCode::kNotImplemented, "this store has no available buckets");
+    co_return fail(ErrorCode::kNotImplemented, "this node does not support available buckets");
   BucketId id = BucketId::from_bytes(row.id()).value_or(BucketId{});
   uint64_t expect = row.generation();
   row.set_generation(expect + 1);

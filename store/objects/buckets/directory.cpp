@@ -22,9 +22,10 @@ bool describes(const rows::BucketRow& row, const BucketState& state) {
 
 Status check_conditions_allowed(const BucketState& bucket, const Conditions& conditions) {
   if (!bucket.space.available || conditions.empty()) return {};
-  return fail(ErrorCode::kNotImplemented,
-              "Conditional writes need a strong bucket: this one is available, its sites take "
-              "writes while they are cut off from each other.");
+  return fail(
+      ErrorCode::kNotImplemented,
+      "Conditional writes require a bucket with strong consistency. This bucket uses 'available' "
+      "consistency, so its sites accept writes while disconnected from each other.");
 }
 
 BucketRef bucket_from_row(std::string name, const rows::BucketRow& row, uint32_t partitions) {
@@ -84,7 +85,7 @@ Result<rows::BucketRow> BucketDirectory::row_of(const std::string& name, Result<
   }
   rows::BucketRow row;
   if (!row.ParseFromString(*read.row))
-    return fail(ErrorCode::kCorrupt, "a bucket row does not decode");
+    return fail(ErrorCode::kCorrupt, "cannot decode a bucket row");
   remember(name, row);
   return row;
 }
@@ -131,7 +132,8 @@ Task<Result<BucketRef>> BucketDirectory::find(std::string name, Freshness freshn
     (void)told;  // the next look tells again
   }
   auto it = known_.find(name);
-  if (it == known_.end()) co_return fail(ErrorCode::kUnavailable, "the bucket changed meanwhile");
+  if (it == known_.end())
+    co_return fail(ErrorCode::kUnavailable, "the bucket was modified concurrently");
   co_return it->second.state;
 }
 

@@ -76,7 +76,8 @@ Task<void> BlockReferences::remove(std::vector<rows::ManifestPart> parts) {
     if (!go_on) break;
   }
   --removing_;
-  if (!gone) log_debug("block references of a copy that failed stay: {}", to_string(gone.error()));
+  if (!gone)
+    log_debug("cannot remove the block references of a failed copy: {}", to_string(gone.error()));
 }
 
 Task<Status> BlockReferences::still_there(const HeadAt& source, TimePoint deadline) {
@@ -88,7 +89,9 @@ Task<Status> BlockReferences::still_there(const HeadAt& source, TimePoint deadli
     co_return Status();
   const bool gone = now || now.is(ErrorCode::kNoSuchKey) || now.is(ErrorCode::kNoSuchVersion) ||
                     now.is(ErrorCode::kDeleteMarker);
-  if (gone) co_return fail(ErrorCode::kConflict, "the source was replaced while it was copied");
+  if (gone)
+    co_return fail(ErrorCode::kConflict,
+                   "the source object was replaced while it was being copied");
   co_return tl::unexpected<Error>(std::move(now).error());
 }
 

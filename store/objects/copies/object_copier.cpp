@@ -175,7 +175,7 @@ Task<Result<ObjectCopier::Draft>> ObjectCopier::draft_of(OpenBucket& at, const C
     encryption = from;
   } else {
     if (source.row.size() > kPutBytesMax)
-      co_return fail(ErrorCode::kEntityTooLarge, "the source is above 5 GiB");
+      co_return fail(ErrorCode::kEntityTooLarge, "the source object is larger than 5 GiB");
     CO_TRY_STATUS(check_client_key(from, request.source_client_key));
   }
   // Without the client's key nothing can be opened, so the copy shares even an inline body.
@@ -246,12 +246,12 @@ Task<Result<PartInfo>> ObjectCopier::copy_part(CopyPartRequest request, TimePoin
       first = request.range->first.value_or(0);
       uint64_t last = request.range->last.value_or(source.row.size());
       if (first > last || last >= source.row.size()) {
-        co_return fail(ErrorCode::kInvalidRange, "the source is shorter than the range");
+        co_return fail(ErrorCode::kInvalidRange, "the range exceeds the size of the source object");
       }
       length = last - first + 1;
     }
     if (length > kPutBytesMax)
-      co_return fail(ErrorCode::kEntityTooLarge, "a part is at most 5 GiB");
+      co_return fail(ErrorCode::kEntityTooLarge, "a part must not be larger than 5 GiB");
     if (admission_.limited(upload.at)) {
       CO_TRY(QuotaShare fits,
              co_await admission_.admit(upload.at, request.to.key, length, deadline));
@@ -284,7 +284,7 @@ Task<Result<PartInfo>> ObjectCopier::copy_part(CopyPartRequest request, TimePoin
       *part.add_extents() = std::move(extent);
     if (part.ByteSizeLong() > kRowBytesMax / 2) {
       co_return fail(ErrorCode::kNotImplemented,
-                     "this range of the source spans too many parts: copy it in smaller ranges");
+                     "the source range spans too many parts; copy it in smaller ranges");
     }
     // They are of the part's own bytes, which are read once, locally where possible.
     CO_TRY(BodyDigests digests, co_await sources_.digests(source, first, length, algorithm));

@@ -14,7 +14,7 @@ Result<Encryption> ObjectEncryption::choose(const BucketState& bucket, Encryptio
   if (!keys || topology_.layout()->level < kEncryptionLevel) {
     if (asked.kind == Encryption::Kind::kNone) return Encryption();
     return fail(ErrorCode::kNotImplemented,
-                "Some nodes run a release that does not know encryption.");
+                "Some nodes are running a release that does not support encryption.");
   }
   Encryption chosen = std::move(asked);
   if (chosen.kind == Encryption::Kind::kNone) chosen = bucket.encryption;

@@ -17,11 +17,12 @@ bool is_md5(const std::string& etag) { return hex_decode(etag).value_or("").size
 
 tl::unexpected<Error> never_the_same() {
   return fail(ErrorCode::kBadDigest,
-              "the body does not fit its ETag, and the old store gives other bytes each time");
+              "the object's data does not match its ETag, and the source store returns different "
+              "data on each read");
 }
 
 tl::unexpected<Error> left_far() {
-  return fail(ErrorCode::kPreconditionFailed, "the body does not fit its ETag");
+  return fail(ErrorCode::kPreconditionFailed, "the object's data does not match its ETag");
 }
 
 // Whether the version has an MD5 or a checksum of its whole body, and the body fits neither.

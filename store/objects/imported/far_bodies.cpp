@@ -21,8 +21,8 @@ constexpr size_t kPartSizesKeptMax = 64, kUnprovenKeptMax = 4096;
 
 tl::unexpected<Error> old_store_silent() {
   return fail(ErrorCode::kUnavailable,
-              "the body is still in the old store, which does not answer: see `covey import "
-              "status`");
+              "the object's data is still in the source store, which is not responding; see `covey "
+              "import status`");
 }
 
 // Keeps the old store until its stream has ended.
@@ -117,7 +117,9 @@ Task<Result<Fetched>> FarBodies::fetch(BodyFetcher::Order order) {
   if (own) co_await flight->done.wait();
   const bool done =
       co_await flight->done.wait_until(runtime_.clock, runtime_.clock.after(kOtherFlightFor));
-  if (!done) co_return fail(ErrorCode::kCancelled, "the body is on its way for a reader");
+  if (!done)
+    co_return fail(ErrorCode::kCancelled,
+                   "the object's data is already being fetched for a client");
   co_return flight->result;
 }
 
@@ -142,11 +144,11 @@ Task<Result<bool>> FarBodies::save_null(OpenBucket at, std::string key) {
   CO_TRY(BodyFetcher::Order order, order_of(head));
   const Result<Fetched> fetched = co_await await_flight(join(std::move(order)));
   if (fetched && *fetched == Fetched::kUnproven)
-    log_warn("the import keeps a body of {}/{:?} that does not fit its ETag", head.at->name,
-             head.key);
+    log_warn("imported {}/{:?} although its data does not match its ETag", head.at->name, head.key);
   if (fetched.is(ErrorCode::kStale)) co_return false;  // there is nothing left to save
   if (fetched || fetched.is(ErrorCode::kNoSuchVersion)) co_return true;
-  co_return fail(ErrorCode::kIo, "an older version of the key has to come from there first");
+  co_return fail(ErrorCode::kIo,
+                 "an older version of the key must first be imported from the source store");
 }
 
 // ---- questions that a reader waits for
@@ -190,7 +192,7 @@ Task<Result<HeadAt>> FarBodies::look_again(const HeadAt& head) {
   if (now && id_of(now->row) == id_of(head.row)) co_return now;
   if (now || now.is(ErrorCode::kNoSuchKey) || now.is(ErrorCode::kNoSuchVersion) ||
       now.is(ErrorCode::kDeleteMarker))
-    co_return fail(ErrorCode::kUnavailable, "the object was replaced while it was read");
+    co_return fail(ErrorCode::kUnavailable, "the object was replaced while it was being read");
   co_return now;
 }
 
@@ -201,8 +203,10 @@ Task<Error> FarBodies::explain(const HeadAt& head, Error error) {
   // The way back may have overwritten it there, after a client has replaced it here.
   const Result<HeadAt> now = co_await look_again(head);
   if (!now) co_return now.error();
-  if (!now->row.far()) co_return Error(ErrorCode::kUnavailable, "the body has come meanwhile");
-  co_return Error(ErrorCode::kCorrupt, "the old store does not give the body: " + error.message);
+  if (!now->row.far())
+    co_return Error(ErrorCode::kUnavailable, "the object's data was imported during the request");
+  co_return Error(ErrorCode::kCorrupt,
+                  "cannot read the object's data from the source store: " + error.message);
 }
 
 // ---- readers

@@ -60,7 +60,8 @@ Result<rows::HeadRow> imported_row(const BucketState& bucket, std::string_view k
                                    const rows::HeadRow& described) {
   if (key.empty() || key.size() > kObjectKeyBytesMax || !is_utf8(key) ||
       key.find('\0') != std::string_view::npos)
-    return fail(ErrorCode::kInvalid, "a key is 1 to 1,024 bytes of UTF-8: rename it there");
+    return fail(ErrorCode::kInvalid,
+                "a key must be 1 to 1,024 bytes of UTF-8; rename the object in the source store");
   rows::HeadRow row = described;
   row.set_version(std::string(imported_id(version).view()));
   row.set_order(order), row.set_deletion(version.deletion);

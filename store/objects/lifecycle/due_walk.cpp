@@ -70,7 +70,7 @@ Status DueWalk::walk_heads(KvIterator& heads, KvIterator* past) {
 }
 
 Status DueWalk::look_at_key(std::string_view head, std::string_view row, KvIterator* past) {
-  if (!read_facts(row, head_)) return fail(ErrorCode::kCorrupt, "a head row does not decode");
+  if (!read_facts(row, head_)) return fail(ErrorCode::kCorrupt, "cannot decode an object row");
   const bool begun = !within_.head.empty();
   LifecycleJudge judge(bucket_->lifecycle, key_of(head), place_.now, place_.day, within_.newer);
   bool has_past = false;
@@ -116,7 +116,7 @@ Result<bool> DueWalk::look_at_past(LifecycleJudge& judge, std::string_view head,
     if (!counts(version, *current)) continue;
     any = true;
     if (!read_facts(entry.row, version_))
-      return fail(ErrorCode::kCorrupt, "a past version does not decode");
+      return fail(ErrorCode::kCorrupt, "cannot decode a noncurrent version");
     auto act = judge.past(version_);
     const LockPass pass{.passed_ms = place_.now.ms};
     if (act && act->kind == LifecycleAct::Kind::kRemove && !may_remove(version, pass)) continue;

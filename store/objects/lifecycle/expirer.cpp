@@ -5,6 +5,7 @@
 
 #include "base/async/together.h"
 #include "base/async/work_budget.h"
+#include "base/core/human.h"
 #include "store/objects/tables/tables.h"
 #include "store/register/entry.h"
 
@@ -31,7 +32,7 @@ bool has_rules(const BucketState& bucket) {
 OpenBucket under_its_rules(BucketRef bucket) {
   auto same = [bucket](const BucketState& now) -> Status {
     if (rules_of(now) == rules_of(*bucket) && !now.deleting) return {};
-    return fail(ErrorCode::kConflict, "the bucket's rules have changed");
+    return fail(ErrorCode::kConflict, "the bucket's lifecycle rules have changed");
   };
   OpenBucket opened(bucket, std::move(same));
   opened.set_cause(Cause::kLifecycle);
@@ -69,9 +70,9 @@ Job Expirer::job() {
 
 std::string Expirer::doing() const {
   if (!bucket_.empty()) return "bucket " + bucket_;
-  if (buckets_ == 0) return "no bucket has rules";
-  std::string text = std::to_string(progress_.removed) + " objects removed, " +
-                     std::to_string(progress_.aborted) + " uploads aborted";
+  if (buckets_ == 0) return "no bucket has lifecycle rules";
+  std::string text = human_count(progress_.removed, "object") + " removed, " +
+                     human_count(progress_.aborted, "upload") + " aborted";
   if (progress_.refused > 0) text += ", " + std::to_string(progress_.refused) + " refused";
   return text;
 }
@@ -220,7 +221,7 @@ Result<std::vector<UploadInfo>> Expirer::due_uploads(const Shard& at, std::strin
     rows::UploadRow upload;
     if (entry.tombstone) continue;
     if (!upload.ParseFromArray(entry.row.data(), static_cast<int>(entry.row.size())))
-      return fail(ErrorCode::kCorrupt, "an upload row does not decode");
+      return fail(ErrorCode::kCorrupt, "cannot decode an upload row");
     if (!upload.transfer().empty()) continue;  // a link may need days for one
     const WallTime begun{upload.started_ms()};
     auto abort = abort_of(at.bucket->lifecycle, upload.key(), begun, day_);

@@ -17,7 +17,7 @@ constexpr size_t kForeignTextMax = 256;
 constexpr int64_t kForeignTimeMax = 253'402'300'799'999;  // the end of the year 9999
 
 tl::unexpected<Error> bad_version(const char* what) {
-  return fail(ErrorCode::kInvalid, std::string("a version has a bad ") + what);
+  return fail(ErrorCode::kInvalid, std::string("a replicated version has an invalid ") + what);
 }
 
 bool has_only(std::string_view text, std::string_view beside_letters) {
@@ -59,17 +59,17 @@ Status check_headers(const rows::HeadRow& version) {
     if (std::find(std::begin(kKept), std::end(kKept), name) == std::end(kKept))
       return bad_version("header");
   for (const auto& [name, value] : version.user_metadata())
-    if (!has_only(name, "!#$%&'*+-.^_`|~")) return bad_version("name in its metadata");
+    if (!has_only(name, "!#$%&'*+-.^_`|~")) return bad_version("user metadata name");
   return {};
 }
 
 }  // namespace
 
 Status check_foreign_version(const rows::HeadRow& version) {
-  if (version.version().size() != VersionId::kSize) return bad_version("id");
+  if (version.version().size() != VersionId::kSize) return bad_version("ID");
   if (!version.old_id().empty() && (!is_old_id(version.old_id()) || is_null(version)))
-    return bad_version("id");
-  if (!leaves_room(version.order())) return bad_version("order");
+    return bad_version("ID");
+  if (!leaves_room(version.order())) return bad_version("sequence number");
   if (version.ByteSizeLong() > kRowBytesMax * 3 / 4 || version.size() > kObjectBytesMax ||
       version.parts() > kPartNumberMax || (version.deletion() && version.size() > 0))
     return bad_version("size");
@@ -77,7 +77,7 @@ Status check_foreign_version(const rows::HeadRow& version) {
   if (!version.storage_class().empty() && !is_storage_class(version.storage_class()))
     return bad_version("storage class");
   if (!is_stamp(version.tags_stamp()) || !is_stamp(version.acl_stamp()))
-    return bad_version("stamp");
+    return bad_version("timestamp");
   if (!is_good(version.lock()) || !is_good(version.retentions()) || !is_good(version.holds()) ||
       !has_few_statements(version) || !is_time(version.compliance_until_ms()))
     return bad_version("lock");
@@ -118,8 +118,8 @@ Result<rows::HeadRow> admit_version(const BucketState& bucket, const rows::HeadR
   rows::HeadRow version = whole_version(sent);
   TRY_STATUS(check_foreign_version(version));
   if (has_locks(version) && !bucket.lock.enabled)
-    return fail(ErrorCode::kInvalid,
-                "the version has a lock, and the bucket " + bucket.name + " has no object lock");
+    return fail(ErrorCode::kInvalid, "the version is locked, but bucket " + bucket.name +
+                                         " does not have Object Lock enabled");
   version.set_id(version.version());
   version.clear_version();
   version.set_owner(bucket.owner);

@@ -196,7 +196,7 @@ Task<Status> LinkedVersions::arrive(OpenBucket bucket, std::string key, rows::He
     CO_TRY(StoredBody stored,
            co_await bodies_.store(at, key, data, 0, sealed_by(encryption, {}), body, deadline));
     if (stored.size != row.size() || row.parts() > 0)
-      co_return fail(ErrorCode::kInvalid, "the body is not that of the version");
+      co_return fail(ErrorCode::kInvalid, "the received data does not match the version");
     if (encryption.kind != Encryption::Kind::kNone)
       *row.mutable_encryption() = to_message(encryption);
     attachments = name_body(std::move(stored), data, row);
@@ -207,7 +207,7 @@ Task<Status> LinkedVersions::arrive(OpenBucket bucket, std::string key, rows::He
   if (written) share.written();
   if (written || !changed_nothing(written)) co_return written;
   CO_TRY(bool known, co_await offer(at, std::move(key), std::move(theirs), deadline));
-  if (!known) co_return fail(ErrorCode::kConflict, "the version was changed meanwhile");
+  if (!known) co_return fail(ErrorCode::kConflict, "the version was modified concurrently");
   co_return Status();
 }
 

@@ -38,18 +38,18 @@ Result<std::vector<rows::ManifestPart>> join_pieces(const Transfers::Ending& end
   if (ending.theirs.parts() == 0 && parts.empty()) {
     parts.emplace_back().set_size(ending.theirs.size());
   } else if (parts.size() != ending.theirs.parts()) {
-    return fail(ErrorCode::kInvalid, "the parts are not those of the version");
+    return fail(ErrorCode::kInvalid, "the number of parts does not match the version");
   }
   std::vector<uint64_t> sizes;
   uint64_t size = 0;
   for (size_t i = 0; i < parts.size(); ++i) {
     if (i > 0 && parts[i].number() <= parts[i - 1].number())
-      return fail(ErrorCode::kInvalid, "the parts are not in rising order");
+      return fail(ErrorCode::kInvalid, "the parts are not in ascending order");
     sizes.push_back(parts[i].size());
     size += parts[i].size();
   }
   if (size != ending.theirs.size())
-    return fail(ErrorCode::kInvalid, "the parts are not those of the version");
+    return fail(ErrorCode::kInvalid, "the total size of the parts does not match the version");
   TRY(std::vector<Piece> pieces, cut_pieces(sizes, ending.piece_bytes));
   for (size_t i = 0; i < pieces.size(); ++i) {
     const rows::ManifestPart* piece = i < stored.size() ? &stored[i].part() : nullptr;
@@ -179,7 +179,7 @@ Task<Status> Transfers::move(UploadAt& upload, rows::UploadRow::State to, TimePo
 Task<Status> Transfers::finish(OpenBucket at, Ending ending, TimePoint deadline) {
   CO_TRY(UploadAt upload, co_await find_open(std::move(at), ending.key, ending.id, deadline));
   if (upload.row.transfer() != transfer_name(ending.theirs, ending.piece_bytes))
-    co_return fail(ErrorCode::kInvalid, "the transfer is of another version");
+    co_return fail(ErrorCode::kInvalid, "the transfer belongs to a different version");
   CO_TRY(std::vector<rows::PartRow> stored,
          co_await uploads_.parts(upload.at, ending.key, ending.id, 0, kPiecesMax, deadline));
   CO_TRY(std::vector<rows::ManifestPart> parts, join_pieces(ending, stored));

@@ -39,7 +39,8 @@ Result<ListedVersion> listed(std::string key, const Sibling& one, bool latest) {
   version.object.modified = {one.stamp.wall_ms};
   if (one.tombstone) return version;
   rows::HeadRow head;
-  if (!head.ParseFromString(one.row)) return fail(ErrorCode::kCorrupt, "a head does not decode");
+  if (!head.ParseFromString(one.row))
+    return fail(ErrorCode::kCorrupt, "cannot decode an object row");
   version.object = listed_object(std::move(version.object.key), head);
   tell_keys(version, head);
   return version;

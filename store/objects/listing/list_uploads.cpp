@@ -51,13 +51,14 @@ static Task<Result<std::vector<UploadInfo>>> next_uploads(BucketRows& rows, Open
     if (!least || (!uploads.empty() && key_part(least->key()) != of)) break;
     rows::UploadRow row;
     if (!row.ParseFromString(least->items[least->at].row))
-      co_return fail(ErrorCode::kCorrupt, "an upload row does not decode");
+      co_return fail(ErrorCode::kCorrupt, "cannot decode an upload row");
     if (in_progress(row)) {
       of = key_part(least->key());
       uploads.push_back(upload_info(row));
       if (uploads.size() > kUploadsOfKeyMax)
         co_return fail(ErrorCode::kNotImplemented,
-                       "More than 20000 uploads of one key are in progress: abort some.");
+                       "More than 20000 multipart uploads are in progress for a single key. Abort "
+                       "some of them.");
     }
     ++least->at;
   }

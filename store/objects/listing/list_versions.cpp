@@ -56,7 +56,7 @@ static Status look_at_head(const ShardStream& heads, const ListVersionsRequest& 
   const RangeItem& item = heads.items[heads.at];
   if (past.of == item.key) return {};
   if (!past.head.ParseFromString(item.row))
-    return fail(ErrorCode::kCorrupt, "a head row does not decode");
+    return fail(ErrorCode::kCorrupt, "cannot decode an object row");
   past.of = item.key;
   past.from = past.head.order();
   past.head_shown = false;
@@ -189,7 +189,7 @@ Task<Result<ListVersionsResult>> list_versions(BucketRows& rows, ListVersionsReq
       if (!item) break;
       rows::HeadRow row;
       if (!row.ParseFromString(item->row))
-        co_return fail(ErrorCode::kCorrupt, "a past version does not decode");
+        co_return fail(ErrorCode::kCorrupt, "cannot decode a noncurrent version");
       more = !counts(row, older.head) || page.add(key, row, false);
       if (more) ++older.at;
     }

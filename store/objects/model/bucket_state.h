@@ -184,7 +184,7 @@ class OpenBucket {
   // now), or those of `permit`.
   Status renew(BucketRef now) {
     if (now->id != state_->id)
-      return fail(ErrorCode::kNoSuchBucket, "the bucket was deleted and made again");
+      return fail(ErrorCode::kNoSuchBucket, "the bucket was deleted and recreated");
     if (request_) {
       if (Status allowed = request_->permit(*now); !allowed) return allowed;
     }

@@ -71,11 +71,12 @@ const ChecksumAlgorithm* find_checksum_algorithm(std::string_view name) {
 Result<std::string> composite_checksum(std::string_view algorithm,
                                        const std::vector<std::string>& values) {
   const ChecksumAlgorithm* known = find_checksum_algorithm(algorithm);
-  if (!known || !known->composite) return invalid(algorithm, " has no composite type");
+  if (!known || !known->composite)
+    return invalid(algorithm, " does not support composite checksums");
   std::string joined;
   for (const std::string& value : values) {
     auto raw = base64_decode(value, known->bytes);
-    if (!raw) return invalid(algorithm, " is not what a part's checksum is");
+    if (!raw) return invalid(algorithm, " checksum of a part is invalid");
     joined += *raw;
   }
   return base64_encode(digest(known->digest, joined)) + "-" + std::to_string(values.size());
@@ -84,12 +85,13 @@ Result<std::string> composite_checksum(std::string_view algorithm,
 Result<std::string> combine_full_object(
     std::string_view algorithm, const std::vector<std::pair<std::string, uint64_t>>& parts) {
   const ChecksumAlgorithm* known = find_checksum_algorithm(algorithm);
-  if (!known || !known->full_object) return invalid(algorithm, " has no full-object type");
+  if (!known || !known->full_object)
+    return invalid(algorithm, " does not support full-object checksums");
   CrcJoiner joiner(crc_of(known->digest));
   uint64_t whole = 0;
   for (const auto& [value, size] : parts) {
     auto raw = base64_decode(value, known->bytes);
-    if (!raw) return invalid(algorithm, " is not what a part's checksum is");
+    if (!raw) return invalid(algorithm, " checksum of a part is invalid");
     uint64_t part = 0;
     for (unsigned char byte : *raw) part = part << 8 | byte;
     whole = joiner.join(whole, part, size);  // that of no bytes is 0

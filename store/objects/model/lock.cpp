@@ -96,17 +96,17 @@ BucketLock parse_bucket_lock(std::string_view kept) {
 }
 
 Status may_remove(const rows::LockMessage& lock, const LockPass& pass) {
-  if (!known(lock)) return locked("the version's lock cannot be read");
+  if (!known(lock)) return locked("cannot read the version's lock settings");
   if (lock.hold() == kOn) return locked("the version is under a legal hold");
   if (over(lock, pass)) return {};
   const bool governed = lock.mode() == static_cast<uint32_t>(Retention::kGovernance);
   if (governed && pass.bypass) return {};
-  return locked("the version is retained", lock.until_ms());
+  return locked("the version's retention period has not expired", lock.until_ms());
 }
 
 Status may_retain(const rows::LockMessage& lock, const rows::LockMessage& next,
                   const LockPass& pass) {
-  if (!known(lock)) return locked("the version's lock cannot be read");
+  if (!known(lock)) return locked("cannot read the version's lock settings");
   if (over(lock, pass)) return {};
   if (next.mode() == lock.mode() && next.until_ms() >= lock.until_ms()) return {};
   const bool governed = lock.mode() == static_cast<uint32_t>(Retention::kGovernance);

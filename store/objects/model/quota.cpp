@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/core/human.h"
 #include "base/core/text.h"
 #include "store/register/registers.h"
 
@@ -47,10 +48,12 @@ Status check_quota(const Quota& quota, const Usage& held, const Usage& change,
     const uint64_t now = held_of(held, name);
     if (!(quota.*limit) || more <= 0 || now + static_cast<uint64_t>(more) <= *(quota.*limit))
       continue;
-    return fail(ErrorCode::kDenied,
-                fmt::format("The quota of {} is {} {}: {} are used, and this would add {}.", whose,
-                            *(quota.*limit), name, now, more),
-                "QuotaExceeded");
+    return fail(
+        ErrorCode::kDenied,
+        fmt::format("The quota for {} is {}. Current usage is {}, and this request would add {}.",
+                    whose, human_count(*(quota.*limit), name == "bytes" ? "byte" : "object"), now,
+                    more),
+        "QuotaExceeded");
   }
   return {};
 }

@@ -68,7 +68,7 @@ Status Quotas::judge(const BucketState& bucket, const Usage& change) {
   if (!owner) return {};
   Usage held = recent(bucket.owner);
   if (known) held += known->of_user(bucket.owner);
-  return check_quota(owner, held, change, "the bucket's owner");
+  return check_quota(owner, held, change, "the bucket owner");
 }
 
 Usage Quotas::recent(const std::string& whose) {

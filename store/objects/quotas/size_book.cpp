@@ -65,7 +65,9 @@ Task<Result<SizesRef>> SizeBook::fresh(TimePoint deadline) {
     }
     std::shared_ptr<Event> over = over_;
     bool in_time = co_await over->wait_until(clock_, deadline);
-    if (!in_time) co_return fail(ErrorCode::kUnavailable, "the nodes do not say in time");
+    if (!in_time)
+      co_return fail(ErrorCode::kUnavailable,
+                     "timed out waiting for the nodes to report bucket sizes");
   }
   if (!failure_) co_return fail(failure_.code(), failure_.error().message);
   co_return latest_;

@@ -6,6 +6,7 @@
 
 #include "base/async/together.h"
 #include "base/core/codec.h"
+#include "base/core/human.h"
 #include "base/core/log.h"
 #include "base/core/seeded_bug.h"
 #include "store/objects/bodies/manifest.h"
@@ -69,9 +70,9 @@ Job Reclaimer::job() {
   };
   job.progress = [this] {
     JobProgress progress;
-    progress.doing = std::to_string(progress_.reclaimed) + " versions given back";
+    progress.doing = human_count(progress_.reclaimed, "version") + " reclaimed";
     if (progress_.waiting > 0)
-      progress.doing += ", " + std::to_string(progress_.waiting) + " must wait";
+      progress.doing += ", " + std::to_string(progress_.waiting) + " postponed";
     return progress;
   };
   return job;
@@ -112,7 +113,7 @@ Task<Status> Reclaimer::try_settle(Garbage garbage) {
   Status settled = co_await settle(std::move(garbage));
   if (settled) co_return settled;
   ++progress_.waiting;
-  log_debug("reclaiming one: {}", to_string(settled.error()));
+  log_debug("cannot reclaim a version yet: {}", to_string(settled.error()));
   co_return settled.is(ErrorCode::kUnavailable) ? std::move(settled) : Status();
 }
 
@@ -205,7 +206,7 @@ Task<Result<Reclaimer::Verdict>> Reclaimer::judge_head(rows::GarbageRow garbage,
   } else if (now.row) {
     rows::HeadRow current;
     if (!current.ParseFromString(*now.row))
-      co_return fail(ErrorCode::kCorrupt, "a head row does not decode");
+      co_return fail(ErrorCode::kCorrupt, "cannot decode an object row");
     if (current.version() == head.version()) co_return Verdict::kForget;  // it came back
     versions = versions || current.order() > 0;
   }
@@ -301,7 +302,7 @@ Task<Result<Reclaimer::Verdict>> Reclaimer::judge_part(rows::GarbageRow garbage,
   } else if (now.row) {
     rows::PartRow current;
     if (!current.ParseFromString(*now.row))
-      co_return fail(ErrorCode::kCorrupt, "a part row does not decode");
+      co_return fail(ErrorCode::kCorrupt, "cannot decode a part row");
     if (current.version() == part.version()) co_return Verdict::kForget;
   }
   RegisterKey upload_key{joined ? TableId::kAvailableUploads : TableId::kUploads,
@@ -313,7 +314,7 @@ Task<Result<Reclaimer::Verdict>> Reclaimer::judge_part(rows::GarbageRow garbage,
   // old: if none anywhere names the blocks they are orphans (docs/internals/adr/0003-orphans.md).
   if (!read.row) co_return joined ? Verdict::kWait : Verdict::kForget;
   if (!upload.ParseFromString(*read.row))
-    co_return fail(ErrorCode::kCorrupt, "an upload row does not decode");
+    co_return fail(ErrorCode::kCorrupt, "cannot decode an upload row");
   if (joined && upload.state() != rows::UploadRow::COMPLETED) co_return Verdict::kWait;
   co_return co_await judge_ended(std::move(upload_key), std::move(upload), part.version());
 }

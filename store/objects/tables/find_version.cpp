@@ -10,7 +10,7 @@ Result<std::optional<FoundVersion>> found_version(ReadResult read) {
   std::optional<FoundVersion> found;
   if (!read.row) return found;
   if (!found.emplace().row.ParseFromString(*read.row))
-    return fail(ErrorCode::kCorrupt, "a row of an object does not decode");
+    return fail(ErrorCode::kCorrupt, "cannot decode an object row");
   found->inline_body = std::move(read.attachment);
   return found;
 }

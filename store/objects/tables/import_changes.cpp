@@ -72,7 +72,7 @@ Result<RegisterTable::Write> apply_of_import(std::string_view key,
   } else if (stands && id_of(*stands) == id_of(fresh)) {
     change.replace(std::move(*head), with_new_details(*stands, fresh));
   } else if (stands || (is_null(fresh) && has_null_version(head))) {
-    return fail(ErrorCode::kPreconditionFailed, "another version has the place of this one");
+    return fail(ErrorCode::kPreconditionFailed, "the version conflicts with an existing version");
   } else {
     const bool below = head && fresh.order() < head->order();
     const int64_t noncurrent_ms = below ? fresh.noncurrent_ms() : fresh.modified_ms();

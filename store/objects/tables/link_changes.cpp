@@ -24,13 +24,13 @@ struct LinkedKey {
   std::vector<CompanionRow> below;              // the head, if that is to be removed
 };
 
-tl::unexpected<Error> known_already() { return fail(ErrorCode::kAlreadyExists, "nothing is new"); }
+tl::unexpected<Error> known_already() { return fail(ErrorCode::kAlreadyExists, "already applied"); }
 tl::unexpected<Error> not_here() { return fail(ErrorCode::kNoSuchVersion, "no such version"); }
 
 Status check_merged(rows::HeadRow merged, const rows::HeadRow& theirs) {
   merge_locks(merged, theirs);
   if (has_few_statements(merged)) return {};
-  return fail(ErrorCode::kInvalid, "too many buckets have changed the version's locks");
+  return fail(ErrorCode::kInvalid, "the version's locks have been modified in too many buckets");
 }
 
 Result<LinkedKey> linked_key(std::optional<rows::HeadRow> head, std::string_view remains,
@@ -73,8 +73,8 @@ Status arrive(VersionWrite& change, LinkedKey at, rows::HeadRow fresh, int64_t n
   }
   if (at.taken || (has_null_version(at.head) && is_null(fresh)))
     return fail(ErrorCode::kInvalid,
-                "both sides wrote this key before they had versions or were linked, and the ETags "
-                "differ: remove one of the two versions");
+                "this key was written on both sides before versioning or replication was enabled, "
+                "and the ETags differ; delete one of the two versions");
   fresh.set_arrived_ms(now_ms);
   change.insert(std::move(at.head), at.highest, std::move(fresh), now_ms);
   return {};

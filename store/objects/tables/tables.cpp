@@ -22,14 +22,14 @@ template <class Message>
 Result<Message> parse(std::string_view bytes, const char* what) {
   Message message;
   if (!message.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))) {
-    return fail(ErrorCode::kCorrupt, fmt::format("a {} does not decode", what));
+    return fail(ErrorCode::kCorrupt, fmt::format("cannot decode {}", what));
   }
   return message;
 }
 
 template <class Message>
 Result<Message> parse_mutation(const Mutation& mutation, const char* what) {
-  if (mutation.body.empty()) return fail(ErrorCode::kInvalid, "an empty mutation");
+  if (mutation.body.empty()) return fail(ErrorCode::kInvalid, "empty mutation");
   return parse<Message>(std::string_view(mutation.body).substr(1), what);
 }
 
@@ -42,12 +42,12 @@ bool lists_etag(const google::protobuf::RepeatedPtrField<std::string>& etags,
 }  // namespace
 
 Result<rows::HeadRow> parse_head(std::string_view row) {
-  return parse<rows::HeadRow>(row, "head row");
+  return parse<rows::HeadRow>(row, "an object row");
 }
 
 Status check_write_conditions(const rows::ConditionsMessage& want, const rows::HeadRow* current) {
   auto failed = [](const char* header) {
-    return fail(ErrorCode::kPreconditionFailed, "the condition does not hold", header);
+    return fail(ErrorCode::kPreconditionFailed, "the precondition failed", header);
   };
   if (want.if_absent() && current) return failed("");
   if (!want.if_version().empty() && (!current || current->version() != want.if_version()) &&
@@ -60,7 +60,8 @@ Status check_write_conditions(const rows::ConditionsMessage& want, const rows::H
   }
   if (current && current->deletion()) current = nullptr;  // to clients there is nothing
   if (!want.if_match().empty()) {
-    if (!current) return fail(ErrorCode::kNoSuchKey, "If-Match on a key that does not exist");
+    if (!current)
+      return fail(ErrorCode::kNoSuchKey, "If-Match was specified, but the key does not exist");
     if (!lists_etag(want.if_match(), current->etag()) && !SEEDED_BUG("objects-if-match-ignored"))
       return failed("If-Match");
   }
@@ -121,7 +122,7 @@ std::vector<VersionId> owned(const Extents& extents) {
 }  // namespace
 
 VersionId version_of_head(std::string_view row) {
-  auto head = parse<rows::HeadRow>(row, "head row");
+  auto head = parse<rows::HeadRow>(row, "an object row");
   if (!head) return {};
   return VersionId::from_bytes(head->version()).value_or(VersionId{});
 }
@@ -173,12 +174,12 @@ std::optional<HeadFields> read_fields(std::string_view row) {
 std::vector<VersionId> HeadTable::brings(std::string_view row) const {
   const auto fields = read_fields(row);
   if (!fields || !fields->has_blocks) return {};
-  auto head = parse<rows::HeadRow>(row, "head row");
+  auto head = parse<rows::HeadRow>(row, "an object row");
   return head ? brought_by(*head) : std::vector<VersionId>();
 }
 
 std::vector<VersionId> PartTable::brings(std::string_view row) const {
-  auto part = parse<rows::PartRow>(row, "part row");
+  auto part = parse<rows::PartRow>(row, "a part row");
   return part ? owned(part->part().extents()) : std::vector<VersionId>();
 }
 
@@ -192,7 +193,7 @@ std::string encode_mutation(char kind, const google::protobuf::MessageLite& mess
 // a version from another cluster, too.
 static void retain(const BucketLock& lock, rows::HeadMutation& want) {
   if (lock.mode == Retention::kNone) return;
-  auto row = parse<rows::HeadRow>(want.row(), "head row");
+  auto row = parse<rows::HeadRow>(want.row(), "an object row");
   if (!row || row->lock().mode() != 0) return;
   const bool arrives = want.kind() == rows::HeadMutation::ARRIVE;
   if (arrives && (row->deletion() || SEEDED_BUG("link-unretained"))) return;
@@ -326,10 +327,10 @@ void change_row(rows::HeadRow& row, const rows::HeadMutation& want) {
 
 Result<RegisterTable::Write> HeadTable::apply(const std::optional<std::string>& current,
                                               const Mutation& mutation) const {
-  TRY(auto&& want, parse_mutation<rows::HeadMutation>(mutation, "change of an object"));
+  TRY(auto&& want, parse_mutation<rows::HeadMutation>(mutation, "an object update"));
   std::optional<rows::HeadRow> now;
   if (current && !blind(mutation)) {
-    TRY(now, parse<rows::HeadRow>(*current, "head row"));
+    TRY(now, parse<rows::HeadRow>(*current, "an object row"));
   }
   if (is_of_import(want)) return import_without_versions(std::move(now), want);
   TRY_STATUS(check_write_conditions(want.conditions(), now ? &*now : nullptr));
@@ -339,7 +340,7 @@ Result<RegisterTable::Write> HeadTable::apply(const std::optional<std::string>& 
       write.row = std::move(*want.mutable_row());
       if (blind(mutation)) return write;
       // Whoever finishes a Complete later must see what stood here (upload_completion.cpp).
-      TRY(auto head, parse<rows::HeadRow>(write.row, "head row"));
+      TRY(auto head, parse<rows::HeadRow>(write.row, "an object row"));
       head.set_conditional(true);
       head.set_replaced(now ? now->version() : "");
       write.row = head.SerializeAsString();
@@ -355,7 +356,7 @@ Result<RegisterTable::Write> HeadTable::apply(const std::optional<std::string>& 
       change_row(*now, want);
       write.row = write.reply = now->SerializeAsString();
       return write;
-    default: return fail(ErrorCode::kInvalid, "an unknown change of an object: upgrade this node");
+    default: return fail(ErrorCode::kInvalid, "unknown type of object update; upgrade this node");
   }
 }
 
@@ -383,7 +384,7 @@ std::vector<std::pair<VersionId, std::string>> attachments_of(const rows::HeadRo
 }  // namespace
 
 std::vector<std::pair<VersionId, std::string>> HeadTable::attachments(std::string_view row) const {
-  auto head = parse<rows::HeadRow>(row, "head row");
+  auto head = parse<rows::HeadRow>(row, "an object row");
   if (!head) return {};
   return attachments_of(*head);
 }
@@ -417,12 +418,12 @@ Usage HeadTable::usage(std::string_view row) const { return usage_in(row); }
 void UploadTable::on_replace(const RegisterKey&, ReplacedRow,
                              const std::optional<std::string>& fresh, WriteBatch& batch) const {
   if (!fresh) return batch.use_allowance();  // an available bucket does not pass the new row
-  const auto upload = parse<rows::UploadRow>(*fresh, "upload row");
+  const auto upload = parse<rows::UploadRow>(*fresh, "an upload row");
   if (upload && upload->state() != rows::UploadRow::COMPLETING) batch.use_reserve();
 }
 
 Usage UploadTable::usage(std::string_view row) const {
-  auto upload = parse<rows::UploadRow>(row, "upload row");
+  auto upload = parse<rows::UploadRow>(row, "an upload row");
   const bool open = upload && (upload->state() == rows::UploadRow::OPEN ||
                                upload->state() == rows::UploadRow::COMPLETING);
   return {.uploads = open ? 1 : 0};
@@ -430,19 +431,19 @@ Usage UploadTable::usage(std::string_view row) const {
 
 std::vector<std::pair<VersionId, std::string>> UploadTable::attachments(
     std::string_view row) const {
-  auto upload = parse<rows::UploadRow>(row, "upload row");
+  auto upload = parse<rows::UploadRow>(row, "an upload row");
   if (!upload || upload->state() != rows::UploadRow::COMPLETING) return {};
-  auto head = parse<rows::HeadRow>(upload->head(), "head row");
+  auto head = parse<rows::HeadRow>(upload->head(), "an object row");
   if (!head) return {};
   return attachments_of(*head);
 }
 
 bool PartTable::dead(std::string_view row, const RowLookup& lookup) const {
-  auto part = parse<rows::PartRow>(row, "part row");
+  auto part = parse<rows::PartRow>(row, "a part row");
   if (!part) return false;  // whoever reads it says that it is corrupt
   auto stored = lookup(TableId::kUploads, part->upload());
   if (!stored) return true;
-  auto upload = parse<rows::UploadRow>(*stored, "upload row");
+  auto upload = parse<rows::UploadRow>(*stored, "an upload row");
   return upload && (upload->state() == rows::UploadRow::COMPLETED ||
                     upload->state() == rows::UploadRow::ABORTED);
 }
@@ -450,8 +451,8 @@ bool PartTable::dead(std::string_view row, const RowLookup& lookup) const {
 // The past version that `fresh` owes, unless the old head owed it, too.
 static std::optional<rows::VersionMessage> newly_owed(std::string_view old,
                                                       std::string_view fresh) {
-  auto displaced = parse<rows::HeadRow>(old, "head row");
-  auto next = parse<rows::HeadRow>(fresh, "head row");
+  auto displaced = parse<rows::HeadRow>(old, "an object row");
+  auto next = parse<rows::HeadRow>(fresh, "an object row");
   if (!displaced || !next || !next->has_owed()) return std::nullopt;
   if (displaced->has_owed() && is(*next, displaced->owed())) return std::nullopt;
   return std::move(*next->mutable_owed());
@@ -477,7 +478,7 @@ void HeadTable::on_replace(const RegisterKey& key, ReplacedRow old,
 
 void VersionTable::on_replace(const RegisterKey& key, ReplacedRow old,
                               const std::optional<std::string>& fresh, WriteBatch& batch) const {
-  auto displaced = parse<rows::HeadRow>(old.row, "past version");
+  auto displaced = parse<rows::HeadRow>(old.row, "a noncurrent version");
   if (!displaced || displaced->deletion()) return;
   if (fresh && version_of_head(*fresh).view() == displaced->version()) return;
   add_garbage(garbage_, key, displaced->version(), old, batch);
@@ -490,21 +491,23 @@ bool PlainTable::blind(const Mutation& mutation) const {
 Result<RegisterTable::Write> UploadTable::apply(const std::optional<std::string>& current,
                                                 const Mutation& mutation) const {
   TRY(rows::UploadMutation want,
-      parse_mutation<rows::UploadMutation>(mutation, "change of an upload"));
+      parse_mutation<rows::UploadMutation>(mutation, "a multipart upload update"));
   Write write;
   if (want.create()) {
     write.row = want.row().SerializeAsString();
     return write;
   }
   if (!current) return fail(ErrorCode::kNoSuchUpload, "no such upload");
-  TRY(rows::UploadRow now, parse<rows::UploadRow>(*current, "upload row"));
+  TRY(rows::UploadRow now, parse<rows::UploadRow>(*current, "an upload row"));
   if (std::find(want.expect().begin(), want.expect().end(), static_cast<int>(now.state())) ==
       want.expect().end()) {
     // The caller reads the row again to see what became of the upload.
-    return fail(ErrorCode::kPreconditionFailed, "the upload is in another state");
+    return fail(ErrorCode::kPreconditionFailed,
+                "the multipart upload is not in the expected state");
   }
   if (!want.expect_claim().empty() && want.expect_claim() != now.claim())
-    return fail(ErrorCode::kPreconditionFailed, "another request completes the upload");
+    return fail(ErrorCode::kPreconditionFailed,
+                "another request is completing the multipart upload");
   write.tombstone = want.remove();
   if (!want.remove()) write.row = want.row().SerializeAsString();
   // The row of an ended upload stays for a repeated Complete. Listings pass it as a dead row.
@@ -516,7 +519,7 @@ Result<RegisterTable::Write> UploadTable::apply(const std::optional<std::string>
 
 Result<RegisterTable::Write> PartTable::apply(const std::optional<std::string>&,
                                               const Mutation& mutation) const {
-  TRY(rows::PartRow want, parse_mutation<rows::PartRow>(mutation, "part row"));
+  TRY(rows::PartRow want, parse_mutation<rows::PartRow>(mutation, "a part row"));
   Write write;
   write.row = want.SerializeAsString();
   return write;
@@ -524,10 +527,10 @@ Result<RegisterTable::Write> PartTable::apply(const std::optional<std::string>&,
 
 void PartTable::on_replace(const RegisterKey& key, ReplacedRow old,
                            const std::optional<std::string>& fresh, WriteBatch& batch) const {
-  auto displaced = parse<rows::PartRow>(old.row, "part row");
+  auto displaced = parse<rows::PartRow>(old.row, "a part row");
   if (!displaced) return;
   if (fresh) {
-    auto next = parse<rows::PartRow>(*fresh, "part row");
+    auto next = parse<rows::PartRow>(*fresh, "a part row");
     if (next && next->version() == displaced->version()) return;
   }
   add_garbage(garbage_, key, displaced->version(), old, batch);
@@ -535,22 +538,21 @@ void PartTable::on_replace(const RegisterKey& key, ReplacedRow old,
 
 Result<RegisterTable::Write> BucketTable::apply(const std::optional<std::string>& current,
                                                 const Mutation& mutation) const {
-  TRY(rows::BucketMutation want,
-      parse_mutation<rows::BucketMutation>(mutation, "change of a bucket"));
+  TRY(rows::BucketMutation want, parse_mutation<rows::BucketMutation>(mutation, "a bucket update"));
   uint64_t generation = 0;
   Write write;
   if (current) {
-    TRY(rows::BucketRow now, parse<rows::BucketRow>(*current, "bucket row"));
+    TRY(rows::BucketRow now, parse<rows::BucketRow>(*current, "a bucket row"));
     generation = now.generation();
     // Creating again: tell the caller who has it.
     if (want.expect_generation() == 0) {
-      return fail(ErrorCode::kBucketAlreadyExists, "the bucket exists", now.owner());
+      return fail(ErrorCode::kBucketAlreadyExists, "the bucket already exists", now.owner());
     }
   }
   if (generation == 0 && want.expect_generation() != 0)
     return fail(ErrorCode::kNoSuchBucket, "no such bucket");
   if (generation != want.expect_generation())
-    return fail(ErrorCode::kConflict, "the bucket changed meanwhile");
+    return fail(ErrorCode::kConflict, "the bucket was modified concurrently");
   write.tombstone = want.remove();
   if (!want.remove()) write.row = sorted_bytes(want.row());
   return write;
@@ -562,7 +564,7 @@ Result<RegisterTable::Write> BlockRefTable::apply(const std::optional<std::strin
   write.tombstone = mutation.body == "bd";
   if (write.tombstone) return write;
   if (!mutation.body.starts_with("bp+"))
-    return fail(ErrorCode::kInvalid, "an unknown change of a block reference: upgrade this node");
+    return fail(ErrorCode::kInvalid, "unknown type of block reference update; upgrade this node");
   write.row = mutation.body.substr(2);
   return write;
 }

@@ -156,7 +156,8 @@ class PlainTable : public RegisterTable {
 class CompanionTable : public PlainTable {
  public:
   Result<Write> apply(const std::optional<std::string>&, const Mutation&) const final {
-    return fail(ErrorCode::kInvalid, "a row of this table is written with its head");
+    return fail(ErrorCode::kInvalid,
+                "rows of this table can only be written together with their object row");
   }
 };
 

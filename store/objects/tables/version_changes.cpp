@@ -17,7 +17,7 @@ Result<rows::HeadMutation> parse_change(const Mutation& mutation) {
   rows::HeadMutation want;
   if (mutation.body.empty() ||
       !want.ParseFromArray(mutation.body.data() + 1, static_cast<int>(mutation.body.size() - 1)))
-    return fail(ErrorCode::kCorrupt, "a change of an object does not decode");
+    return fail(ErrorCode::kCorrupt, "cannot decode an object update");
   return want;
 }
 
@@ -100,7 +100,7 @@ Result<Write> remove_version(std::string_view key, rows::HeadRow head,
   TRY_STATUS(check_write_conditions(want.conditions(), &*row));
   TRY_STATUS(may_remove(*row, pass_of(want)));
   if (want.linked() && want.now_ms() == 0)
-    return fail(ErrorCode::kPreconditionFailed, "the bucket was linked a moment ago");
+    return fail(ErrorCode::kPreconditionFailed, "replication was just enabled for the bucket");
   VersionWrite change{key, {}};
   if (want.linked()) change.keep_grave(grave_of(*row, want.now_ms()));
   TRY_STATUS(
@@ -223,14 +223,15 @@ Result<Write> HeadTable::apply_with(std::string_view key, const std::optional<st
       change.put(*now);
       return std::move(change.write);
     }
-    default: return fail(ErrorCode::kInvalid, "an unknown change of an object: upgrade this node");
+    default: return fail(ErrorCode::kInvalid, "unknown type of object update; upgrade this node");
   }
 }
 
 // ---- the table of past versions
 
 Result<Write> VersionTable::apply(const std::optional<std::string>&, const Mutation&) const {
-  return fail(ErrorCode::kInvalid, "a past version is written with its head");
+  return fail(ErrorCode::kInvalid,
+              "a noncurrent version can only be written together with its object row");
 }
 
 std::optional<std::pair<TableId, std::string>> VersionTable::head_of(std::string_view key) const {

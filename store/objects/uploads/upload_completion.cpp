@@ -66,8 +66,7 @@ std::string digest_of(const CompleteRequest& request) {
 }
 
 tl::unexpected<Error> refuse_part(ErrorCode code, const CompletePart& want, uint64_t size_bytes) {
-  return fail(code, "a part does not fit",
-              to_string(RefusedPart{want.number, size_bytes, want.etag}));
+  return fail(code, "invalid part", to_string(RefusedPart{want.number, size_bytes, want.etag}));
 }
 
 Status check_part_checksum(const CompletePart& want, const rows::PartRow& row) {
@@ -87,13 +86,14 @@ Status check_part_checksum(const CompletePart& want, const rows::PartRow& row) {
 Result<std::vector<rows::PartRow>> chosen_parts(const CompleteRequest& request,
                                                 const std::vector<rows::PartRow>& rows) {
   if (request.parts.empty())
-    return fail(ErrorCode::kInvalid, "a Complete names at least one part", "MalformedXML");
+    return fail(ErrorCode::kInvalid, "CompleteMultipartUpload must specify at least one part",
+                "MalformedXML");
   std::vector<rows::PartRow> chosen;
   auto row = rows.begin();
   uint32_t before = 0;
   for (const CompletePart& want : request.parts) {
     if (want.number <= before)
-      return fail(ErrorCode::kInvalidPartOrder, "the parts are not in rising order");
+      return fail(ErrorCode::kInvalidPartOrder, "the parts are not in ascending order");
     before = want.number;
     while (row != rows.end() && row->part().number() < want.number) ++row;
     if (row == rows.end() || row->part().number() != want.number ||
@@ -243,7 +243,7 @@ Task<Result<ObjectInfo>> UploadCompletion::finish(UploadAt& upload, Conditions c
                                                   bool first, TimePoint deadline) {
   rows::HeadRow head;
   if (!head.ParseFromString(upload.row.head()))
-    co_return fail(ErrorCode::kCorrupt, "a stored head does not decode");
+    co_return fail(ErrorCode::kCorrupt, "cannot decode the object row of a multipart upload");
   std::optional<Error> refused;
   const TimePoint until = std::min(deadline, runtime_.clock.after(kFinishWithin));
   for (int64_t tries = 0; runtime_.clock.now() < until; ++tries) {
@@ -273,7 +273,8 @@ Task<Result<ObjectInfo>> UploadCompletion::finish(UploadAt& upload, Conditions c
       if (!first) {  // whether an earlier claim's head stood in between is known to nobody
         CO_TRY_STATUS(co_await end(upload, rows::UploadRow::ABORTED, deadline));
         co_return fail(ErrorCode::kUnknownOutcome,
-                       "the key changed while the upload was completed: read it to see");
+                       "the object changed while the multipart upload was being completed; read "
+                       "the object to check the outcome");
       }
       remember_before(upload.row, seen);
       CO_TRY_STATUS(co_await end(upload, rows::UploadRow::COMPLETING, deadline));
@@ -298,7 +299,8 @@ Task<Result<ObjectInfo>> UploadCompletion::finish(UploadAt& upload, Conditions c
     }
     refused = std::move(written).error();
   }
-  co_return fail(ErrorCode::kConflict, "the key keeps changing while the upload is completed");
+  co_return fail(ErrorCode::kConflict,
+                 "the object changed repeatedly while the multipart upload was being completed");
 }
 
 // The same Complete again gets the same answer: with the version that it made.
@@ -316,7 +318,7 @@ Task<Result<UploadCompletion::HeadNow>> UploadCompletion::current_head(OpenBucke
   HeadNow now;
   now.rank = read.rank;
   if (read.row && !now.row.emplace().ParseFromString(*read.row)) {
-    co_return fail(ErrorCode::kCorrupt, "a head row does not decode");
+    co_return fail(ErrorCode::kCorrupt, "cannot decode an object row");
   }
   co_return now;
 }
@@ -346,8 +348,11 @@ Task<Status> UploadCompletion::end(UploadAt& upload, rows::UploadRow::State stat
   Status ended =
       co_await uploads_.set(upload.at, std::move(row), std::move(from), std::move(claim), deadline);
   if (!ended.is(ErrorCode::kPreconditionFailed)) co_return ended;
-  if (state != rows::UploadRow::COMPLETED) co_return look_again("another Complete took over");
-  co_return fail(ErrorCode::kUnknownOutcome, "another Complete took over: read the key to see");
+  if (state != rows::UploadRow::COMPLETED)
+    co_return look_again("another CompleteMultipartUpload request took over");
+  co_return fail(
+      ErrorCode::kUnknownOutcome,
+      "another CompleteMultipartUpload request took over; read the object to check the outcome");
 }
 
 // Takes a fresh claim on an upload that is in state `from`. One that somebody else is at is waited
@@ -359,11 +364,12 @@ Task<Status> UploadCompletion::claim(UploadAt& upload, rows::UploadRow::State fr
   const TimePoint stale = runtime_.clock.after(kClaimStands);
   while (from == rows::UploadRow::COMPLETING && runtime_.clock.now() < stale) {
     if (runtime_.clock.now() >= deadline)
-      co_return fail(ErrorCode::kUnknownOutcome, "another Complete is under way");
+      co_return fail(ErrorCode::kUnknownOutcome,
+                     "another CompleteMultipartUpload request is in progress");
     co_await claim_pause(runtime_);
     CO_TRY(upload, co_await uploads_.find(upload.at, upload.row.key(), id, false, deadline));
     if (upload.row.state() != from || upload.row.claim() != other)
-      co_return look_again("another Complete goes on");
+      co_return look_again("another CompleteMultipartUpload request is in progress");
   }
   OperationId claim = runtime_.rng.id<OperationId>();
   upload.row.set_claim(std::string(claim.view()));
@@ -373,7 +379,7 @@ Task<Status> UploadCompletion::claim(UploadAt& upload, rows::UploadRow::State fr
   Status marked = co_await uploads_.set(upload.at, upload.row, std::move(expect), other, deadline,
                                         std::move(attachments));
   if (marked.is(ErrorCode::kPreconditionFailed) || marked.is(ErrorCode::kConflict))
-    co_return look_again("another Complete is under way");
+    co_return look_again("another CompleteMultipartUpload request is in progress");
   co_return marked;
 }
 
@@ -400,14 +406,16 @@ Task<Result<ObjectInfo>> UploadCompletion::complete(CompleteRequest request, Tim
     }
     if (claimed && (state == rows::UploadRow::ABORTED || state == rows::UploadRow::OPEN))
       co_return fail(ErrorCode::kUnknownOutcome,
-                     "the key changed while the upload was completed: read it to see");
+                     "the object changed while the multipart upload was being completed; read the "
+                     "object to check the outcome");
     const bool other = upload.row.request_digest() != digest;  // other parts were asked for
     if (state == rows::UploadRow::ABORTED || (state == rows::UploadRow::COMPLETED && other))
-      co_return fail(ErrorCode::kNoSuchUpload, "the upload has ended");
+      co_return fail(ErrorCode::kNoSuchUpload,
+                     "the multipart upload has already been completed or aborted");
     if (state == rows::UploadRow::COMPLETED) {
       rows::HeadRow head;
       if (!head.ParseFromString(upload.row.head()))
-        co_return fail(ErrorCode::kCorrupt, "a stored head does not decode");
+        co_return fail(ErrorCode::kCorrupt, "cannot decode the object row of a multipart upload");
       co_return object_info(*upload.at, std::move(request.key), head);
     }
     Assembled made;
@@ -434,7 +442,8 @@ Task<Result<ObjectInfo>> UploadCompletion::complete(CompleteRequest request, Tim
     }
     if (done && first) made.share.written();
     if (done && !first && other)
-      co_return fail(ErrorCode::kNoSuchUpload, "the upload has ended, with other parts");
+      co_return fail(ErrorCode::kNoSuchUpload,
+                     "the multipart upload was already completed with different parts");
     if (done || done.error().detail != kOtherClaim || runtime_.clock.now() >= until) co_return done;
     co_await claim_pause(runtime_);
   }

@@ -37,7 +37,8 @@ bool in_progress(const rows::UploadRow& row) {
 
 Status check_not_of_link(const rows::UploadRow& row) {
   if (row.transfer().empty()) return {};
-  return fail(ErrorCode::kNoSuchUpload, "a link makes this upload: it can only be aborted");
+  return fail(ErrorCode::kNoSuchUpload,
+              "this multipart upload belongs to a replication link and can only be aborted");
 }
 
 PartInfo part_info(const rows::ManifestPart& part) {
@@ -76,9 +77,10 @@ Task<Result<UploadAt>> UploadRows::find(OpenBucket bucket, std::string key, Uplo
          co_await rows_.read(upload.at, upload_key(upload.at->space, key, id), false, deadline));
   if (!read.row) co_return fail(ErrorCode::kNoSuchUpload, "no such upload");
   if (!upload.row.ParseFromString(*read.row))
-    co_return fail(ErrorCode::kCorrupt, "an upload row does not decode");
+    co_return fail(ErrorCode::kCorrupt, "cannot decode an upload row");
   if (must_be_open && !in_progress(upload.row))
-    co_return fail(ErrorCode::kNoSuchUpload, "the upload has ended");
+    co_return fail(ErrorCode::kNoSuchUpload,
+                   "the multipart upload has already been completed or aborted");
   if (must_be_open) {
     CO_TRY_STATUS(check_not_of_link(upload.row));
   }
@@ -114,7 +116,7 @@ Task<Result<std::vector<rows::PartRow>>> UploadRows::parts(OpenBucket& at, std::
     for (const RangeItem& item : page.items) {
       rows::PartRow row;
       if (!row.ParseFromString(item.row))
-        co_return fail(ErrorCode::kCorrupt, "a part row does not decode");
+        co_return fail(ErrorCode::kCorrupt, "cannot decode a part row");
       rows.push_back(std::move(row));
     }
     more = page.truncated;
