@@ -52,10 +52,11 @@ Task<Status> identify_confirmed(Call& call) {
 Status check_action(const Call& call, std::string_view action) {
   const Decision decision = decide_service(*call.asker, action, "*");
   if (decision.allowed()) return {};
-  return s3_error(S3Code::kAccessDenied,
-                  fmt::format("This request requires permission for {} ({}). An operator can grant "
-                              "it on any node: covey user policy put USER covey-admin",
-                              action, full_reason(decision)));
+  return s3_error(
+      S3Code::kAccessDenied,
+      fmt::format("This request requires the {} permission ({}). An administrator can grant it by "
+                  "running this command on any node: covey user policy put USER covey-admin",
+                  action, full_reason(decision)));
 }
 
 Result<Json> known_fields(const api::Route& route, const std::string& body) {

@@ -138,7 +138,8 @@ class ZipStream final : public HttpStream {
 
   void end_archive() {
     if (!missing_.empty()) {
-      missing_.insert(0, "These files could not be read (403: access denied, 404: deleted).\n\n");
+      missing_.insert(
+          0, "The following files could not be read (403: access denied, 404: not found).\n\n");
       ready_.push_back(
           Blob::own(zip_.begin_file("MISSING.txt", missing_.size(), clock_.wall_now())));
       add(Blob::own(std::move(missing_)));
@@ -193,7 +194,7 @@ Result<std::string> ZipDownloads::prepare(Slot slot, std::string list) {
   }
   if (files == 0 || files > kZipFilesMax)
     return fail(ErrorCode::kInvalid,
-                fmt::format("a zip file must contain 1 to {} files", kZipFilesMax));
+                fmt::format("a zip file must contain between 1 and {} files", kZipFilesMax));
   std::string random(16, '\0');
   randombytes_buf(random.data(), random.size());
   std::string ticket = peers_.self().hex() + "-" + hex_encode(random);

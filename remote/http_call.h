@@ -19,8 +19,8 @@ struct HttpOptions {
   };
   Verify verify = Verify::kHost;
   std::string ca;  // PEM; empty: the system's authorities
-  std::string_view trust_advice = "check the host name and --ca";  // a literal
-  std::string certificate, key;                                    // PEM, for mutual TLS
+  std::string_view trust_advice = "check the host name and the --ca option";  // a literal
+  std::string certificate, key;                                               // PEM, for mutual TLS
   std::string unix_socket;      // connect there, whatever the host
   bool direct = false;          // never through a proxy
   bool ends_on_signal = false;  // a signal handler that runs ends a blocking call

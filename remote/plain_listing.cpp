@@ -136,7 +136,8 @@ Task<Result<ListingThere>> list_there(S3Client& client, std::string bucket, std:
     token = next_token(list);
     if (token.empty()) break;
   }
-  co_return fail(ErrorCode::kUnavailable, "the remote store's listing is not advancing");
+  co_return fail(ErrorCode::kUnavailable,
+                 "the remote store reports more objects to list but does not return any");
 }
 
 }  // namespace covey

@@ -57,7 +57,7 @@ Status TargetTrust::apply(SSL_CTX* context, const std::string& host) {
                      X509_VERIFY_PARAM_set1_host(wanted, host.c_str(), host.size()) == 1;
   ERR_clear_error();
   if (!loaded || !named)
-    return fail(ErrorCode::kInvalid, "cannot read the trusted certificates; check --ca");
+    return fail(ErrorCode::kInvalid, "cannot read the trusted certificates; check the --ca option");
   SSL_CTX_set_min_proto_version(context, TLS1_2_VERSION);
   SSL_CTX_set_verify(context, SSL_VERIFY_PEER, nullptr);
   return {};

@@ -52,8 +52,9 @@ void send_to_link(int fd, const std::string& interface, uint16_t port, std::stri
 Result<std::unique_ptr<UvDatagrams>> UvDatagrams::bind(UvLoop& loop, Address address) {
   auto where = to_sockaddr({widest_host(address.host), address.port});
   if (!where) {
-    return fail(ErrorCode::kInvalid,
-                fmt::format("cannot listen on '{}': the address must be numeric", address.str()));
+    return fail(
+        ErrorCode::kInvalid,
+        fmt::format("cannot listen on '{}': expected an IP address and port", address.str()));
   }
   std::unique_ptr<UvDatagrams> self(new UvDatagrams);
   auto* socket = new uv_udp_t;

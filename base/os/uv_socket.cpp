@@ -142,7 +142,8 @@ Task<Result<SocketRef>> Socket::accept() {
 Result<size_t> Socket::receive(std::span<char> into, int flags) {
   const ssize_t size = ::recv(fd_, into.data(), into.size(), flags);
   if (size > 0) return static_cast<size_t>(size);
-  if (size == 0) return fail(ErrorCode::kUnavailable, "the other side closed the connection");
+  if (size == 0)
+    return fail(ErrorCode::kUnavailable, "the connection was closed by the remote host");
   if (errno != EAGAIN && errno != EINTR) return socket_error(errno);
   return 0;
 }

@@ -179,7 +179,7 @@ class GrpcPeersImpl final : public GrpcPeers {
   Result<PeerMessage> grant_data(std::weak_ptr<FrameStream> stream, NodeId from,
                                  std::string_view request) {
     if (!options_.data_connections)
-      return fail(ErrorCode::kUnavailable, "the node has tls_for_blocks enabled");
+      return fail(ErrorCode::kUnavailable, "tls_for_blocks is enabled on the node");
     auto is_open = [stream = std::move(stream)] {
       const auto alive = stream.lock();
       return alive && alive->is_open();

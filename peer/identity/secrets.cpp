@@ -125,8 +125,8 @@ Status replace_secrets(const SecretPlace& place, const SecretRing& ring) {
   if (!done.is(ErrorCode::kDenied)) return done;
   return fail(ErrorCode::kDenied,
               done.error().message +
-                  "; the user that covey runs as must own the secret file and its directory (use "
-                  "chown, and under systemd also set ReadWritePaths=)");
+                  "; the secret file and its directory must be owned by the user that covey runs "
+                  "as (use chown; under systemd, also set ReadWritePaths=)");
 }
 
 Result<bool> seal_if_plain(const SecretPlace& place) {

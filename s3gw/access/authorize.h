@@ -57,7 +57,7 @@ inline constexpr std::string_view kOwnersAlone =
     "Only the bucket owner, or a user whose own policy allows it, may perform this action.";
 
 // Decision::policy of the bucket's policy.
-inline constexpr std::string_view kBucketPolicy = "the bucket policy";
+inline constexpr std::string_view kBucketPolicy = "the bucket's policy";
 
 struct Decision {
   enum class Verdict : uint8_t {

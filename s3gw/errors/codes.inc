@@ -35,7 +35,7 @@ S3_CODE(IncompleteBody, 400,
 S3_CODE(IncorrectNumberOfFilesInPostRequest, 400,
         "POST requires exactly one file upload per request.")
 S3_CODE(InsufficientStorage, 507,
-        "There is not enough free space on the cluster to store this. Delete something or add "
+        "The cluster does not have enough free space for this request. Delete objects or add "
         "capacity.")
 S3_CODE(InternalError, 500, "We encountered an internal error. Please try again.")
 S3_CODE(InvalidAccessKeyId, 403,
@@ -72,7 +72,7 @@ S3_CODE(InvalidTargetBucketForLogging, 400,
 S3_CODE(InvalidToken, 400, "The provided token is malformed or otherwise not valid.")
 S3_CODE(InvalidURI, 400, "Couldn't parse the specified URI.")
 S3_CODE_AS(KmsDisabled, "KMS.DisabledException", 400, "The encryption key is disabled.")
-S3_CODE_AS(KmsNotFound, "KMS.NotFoundException", 400, "There is no such encryption key.")
+S3_CODE_AS(KmsNotFound, "KMS.NotFoundException", 400, "The specified encryption key does not exist.")
 S3_CODE(KeyTooLongError, 400, "Your key is too long")
 S3_CODE(MalformedACLError, 400,
         "The XML you provided was not well-formed or did not validate against our published schema")
@@ -119,7 +119,7 @@ S3_CODE(OperationAborted, 409,
         "Please try again.")
 S3_CODE(OwnershipControlsNotFoundError, 404, "The bucket ownership controls were not found")
 S3_CODE(PreconditionFailed, 412, "At least one of the pre-conditions you specified did not hold")
-S3_CODE(QuotaExceeded, 403, "The bucket holds as much as its quota allows.")
+S3_CODE(QuotaExceeded, 403, "The request would exceed the quota.")
 S3_CODE(ReplicationConfigurationNotFoundError, 404, "The replication configuration was not found")
 S3_CODE(RequestExpired, 400, "Request has expired")
 S3_CODE(RequestHeaderSectionTooLarge, 400,
@@ -151,35 +151,37 @@ S3_CODE(XAmzContentSHA256Mismatch, 400,
 
 // Of STS and IAM. Source: AWS, "Common errors" and the errors of each action, STS and IAM API
 // references.
-S3_CODE(DeleteConflict, 409, "The resource still has others attached to it: remove these first.")
-S3_CODE(EntityAlreadyExists, 409, "The resource exists.")
+S3_CODE(DeleteConflict, 409,
+        "The resource cannot be deleted while other resources are attached to it.")
+S3_CODE(EntityAlreadyExists, 409, "The specified resource already exists.")
 S3_CODE(ExpiredTokenException, 400, "The web identity token has expired.")
 S3_CODE(IDPCommunicationError, 400,
-        "The identity provider did not answer. Try again; the node's log says more.")
-S3_CODE(IDPRejectedClaim, 403, "The identity provider's token is not for this.")
-S3_CODE(InvalidAction, 400, "The action is not known.")
+        "The identity provider is not responding. Please try again, or see the node's log for "
+        "details.")
+S3_CODE(IDPRejectedClaim, 403, "The claims in the web identity token were rejected.")
+S3_CODE(InvalidAction, 400, "The requested action is not valid.")
 S3_CODE(InvalidClientTokenId, 403, "The security token included in the request is invalid.")
 S3_CODE(InvalidIdentityToken, 400, "The web identity token could not be verified.")
 S3_CODE(InvalidInput, 400, "A parameter is not valid.")
-S3_CODE(LimitExceeded, 409, "There can be no more of these.")
+S3_CODE(LimitExceeded, 409, "The limit for this type of resource has been reached.")
 S3_CODE(MalformedPolicyDocument, 400, "The policy document is malformed.")
 S3_CODE(MissingAuthenticationToken, 403, "The request is not signed.")
-S3_CODE(NoSuchEntity, 404, "There is no such resource.")
-S3_CODE(PackedPolicyTooLarge, 400, "The session's policies are too long.")
-S3_CODE(ValidationError, 400, "A parameter does not keep to its limits.")
+S3_CODE(NoSuchEntity, 404, "The specified resource does not exist.")
+S3_CODE(PackedPolicyTooLarge, 400, "The session policies exceed the maximum allowed size.")
+S3_CODE(ValidationError, 400, "The input fails to satisfy the specified constraints.")
 
 // Of SQS. Source: AWS, "Common errors" and the errors of each action, SQS API reference.
-S3_CODE(BatchEntryIdsNotDistinct, 400, "Two or more entries of the batch have the same Id.")
-S3_CODE(EmptyBatchRequest, 400, "The batch has no entries.")
-S3_CODE(InvalidAttributeName, 400, "There is no such attribute.")
+S3_CODE(BatchEntryIdsNotDistinct, 400, "Two or more batch entries have the same Id.")
+S3_CODE(EmptyBatchRequest, 400, "The batch request does not contain any entries.")
+S3_CODE(InvalidAttributeName, 400, "The specified attribute does not exist.")
 S3_CODE(InvalidBatchEntryId, 400,
-        "The Id of an entry has 1 to 80 letters, digits, hyphens and underscores.")
+        "A batch entry Id must consist of 1 to 80 letters, digits, hyphens or underscores.")
 S3_CODE(InvalidParameterValue, 400, "The value of a parameter is not valid.")
 S3_CODE(MessageNotInflight, 400,
-        "The message is not held under this receipt handle any more. Receive it again.")
+        "The message is no longer in flight with this receipt handle. Receive it again.")
 S3_CODE(MissingParameter, 400, "A required parameter is missing.")
 S3_CODE(QueueDoesNotExist, 400, "The specified queue does not exist.")
 S3_CODE(ReceiptHandleIsInvalid, 400,
-        "The receipt handle is not valid. Send the one that ReceiveMessage gave.")
-S3_CODE(TooManyEntriesInBatchRequest, 400, "A batch has at most 10 entries.")
+        "The receipt handle is not valid. Use the handle returned by ReceiveMessage.")
+S3_CODE(TooManyEntriesInBatchRequest, 400, "A batch must not contain more than 10 entries.")
 S3_CODE(UnsupportedOperation, 400, "The queue does not support this action.")

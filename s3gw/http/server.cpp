@@ -99,7 +99,7 @@ Status HttpServer::listen(const Address& address) {
       v6 ? uv_ip6_addr(address.host.c_str(), address.port, reinterpret_cast<sockaddr_in6*>(&at))
          : uv_ip4_addr(address.host.c_str(), address.port, reinterpret_cast<sockaddr_in*>(&at));
   if (parsed != 0)
-    return fail(ErrorCode::kInvalid, address.str() + " is not a numeric address and port");
+    return fail(ErrorCode::kInvalid, address.str() + " is not a valid IP address and port");
   auto* tcp = new uv_tcp_t;
   uv_tcp_init(loop_.uv(), tcp);
   auto listener =

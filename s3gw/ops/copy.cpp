@@ -18,7 +18,7 @@ static Result<bool> read_directive(Call& call, std::string name) {
   std::string value = call.header_or_empty(name);
   if (value.empty() || value == "COPY") return false;
   if (value == "REPLACE") return true;
-  return call.bad_argument("Unknown directive: " + name + " must be COPY or REPLACE.", name, value);
+  return call.bad_argument("The value of " + name + " must be COPY or REPLACE.", name, value);
 }
 
 static AccessRequest wish_of_source(const Call& call, Asks asks, const CopySource& source) {

@@ -43,13 +43,13 @@ ReplyTask delete_object(Call& call) {
   if (auto date = call.header("x-amz-if-match-last-modified-time")) {
     request.conditions.if_match_last_modified = parse_date(*date);
     if (!request.conditions.if_match_last_modified)
-      co_return call.bad_argument("The date is not valid.", "x-amz-if-match-last-modified-time",
-                                  std::string(*date));
+      co_return call.bad_argument("The specified last modified time is not valid.",
+                                  "x-amz-if-match-last-modified-time", std::string(*date));
   }
   if (auto size = call.header("x-amz-if-match-size")) {
     request.conditions.if_match_size = parse_number(*size);
     if (!request.conditions.if_match_size)
-      co_return call.bad_argument("The size is not valid.", "x-amz-if-match-size",
+      co_return call.bad_argument("The specified size is not valid.", "x-amz-if-match-size",
                                   std::string(*size));
   }
   request.owner = maker(call);

@@ -131,7 +131,8 @@ Result<LifecycleFilter> read_filter(const XmlNode& rule) {
         check_children(*all, {"Prefix", "ObjectSizeGreaterThan", "ObjectSizeLessThan"}, {"Tag"}));
     if (node->children.size() != 1 || all->children.empty())
       return malformed_xml(
-          "And must be the only element in its Filter and must contain at least one condition.");
+          "The And element must be the only element in its Filter and must contain at least one "
+          "condition.");
     TRY_STATUS(read_conditions_of(*all, filter));
   } else {
     TRY_STATUS(

@@ -225,7 +225,7 @@ static Result<Route> look_up(Call& call) {
   bool reads = method == "GET" || method == "HEAD";
   if (!asked.unknown.empty() && !reads)
     return s3_error(S3Code::kNotImplemented,
-                    "Unknown sub-resource ?" + std::string(asked.unknown) + ".");
+                    "Unknown sub-resource: " + std::string(asked.unknown) + ".");
   if (!call.key.empty()) return match(call, kObjectRoutes, asked);
   if (call.bucket_name.empty()) return match(call, kServiceRoutes, asked);
   const BucketSetting* setting = find_bucket_setting(asked.subresource);

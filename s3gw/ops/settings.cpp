@@ -327,7 +327,8 @@ ReplyTask put_bucket_setting(Call& call) {
   const BucketSetting& setting = *find_bucket_setting(call.route.subresource);
   CO_TRY(std::string body,
          co_await read_small_body(call.http, call.who, kXmlBodyBytesMax, call.runtime().cpu));
-  if (!setting.parse) co_return not_built("PUT on the sub-resource ?" + std::string(setting.name));
+  if (!setting.parse)
+    co_return not_built("Setting the " + std::string(setting.name) + " sub-resource");
   if (body.empty()) co_return s3_error(S3Code::kMissingRequestBodyError);
   CO_TRY(XmlNode document, parse_xml(body));
   CO_TRY(std::optional<std::string> value, parse_sent(call, setting.name, document));

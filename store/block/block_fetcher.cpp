@@ -20,7 +20,9 @@ constexpr Duration kFetchBusyPause = std::chrono::milliseconds(250);
 }  // namespace
 
 Task<BlockFetcher::Outcomes> BlockFetcher::fetch(FetchOrder order) {
-  Outcomes outcomes(order.ids.size(), Result<bool>(fail(ErrorCode::kTimeout, "fetch queued")));
+  Outcomes outcomes(
+      order.ids.size(),
+      Result<bool>(fail(ErrorCode::kTimeout, "the block is still waiting to be fetched")));
   std::vector<Arrivals::Turn> turns;
   for (const BlockId& id : order.ids) {
     const BlockKey key{order.home, id};

@@ -199,7 +199,7 @@ Task<Result<Blob>> BlockReads::read_elsewhere(PartitionId home, BlockMessage mes
   }
   if (missing == nodes.size())
     co_return fail(ErrorCode::kNotFound, "no replica has an intact copy of this block");
-  co_return fail(ErrorCode::kUnavailable, "no replica that has this block responded");
+  co_return fail(ErrorCode::kUnavailable, "none of the replicas that store this block responded");
 }
 
 // How long nodes[asked] is waited for before the next one is asked as well.

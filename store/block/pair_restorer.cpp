@@ -85,7 +85,8 @@ Task<Result<FetchedBlock>> PairRestorer::find(BlockKey key, bool only_live, Time
     const bool lacks_it = copy.is(ErrorCode::kNotFound) || copy.is(ErrorCode::kCorrupt);
     unsure = unsure || (!lacks_it && may_come_back(key.home, node));
   }
-  if (unsure) co_return fail(ErrorCode::kUnavailable, "no replica that has this block responded");
+  if (unsure)
+    co_return fail(ErrorCode::kUnavailable, "none of the replicas that store this block responded");
   co_return fail(ErrorCode::kNotFound, "no replica has an intact copy of this block");
 }
 

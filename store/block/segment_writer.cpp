@@ -27,7 +27,7 @@ SegmentWriter::~SegmentWriter() { CHECK(!writing_); }
 Task<Status> SegmentWriter::put(BlockKey key, BlockOwner owner, Blob payload, WriteBatch batch,
                                 std::vector<uint32_t> chunk_crcs) {
   CHECK(payload.size() <= kBlockBytesMax);
-  if (failed_) co_return fail(ErrorCode::kIo, "the disk failed");
+  if (failed_) co_return fail(ErrorCode::kIo, "the disk has failed");
   co_await kv_.load([&] { (void)index_.refused(key.id.version), (void)index_.has(key); });
   CO_TRY_STATUS(co_await index_.fold_if_forgotten(key.id.version));
   CO_TRY_STATUS(index_.may_be_stored(key.id.version));
@@ -42,7 +42,7 @@ Task<Status> SegmentWriter::put(BlockKey key, BlockOwner owner, Blob payload, Wr
 }
 
 Task<Status> SegmentWriter::make_room() {
-  if (failed_) co_return fail(ErrorCode::kIo, "the disk failed");
+  if (failed_) co_return fail(ErrorCode::kIo, "the disk has failed");
   if (waiting_.size() >= kWaitingMax)
     co_return fail(ErrorCode::kOverloaded, "too many blocks are waiting to be written to disk");
   Pending pending{};
@@ -98,7 +98,7 @@ Task<void> SegmentWriter::write_groups() {
     if (waiting_.front()->only_room) {
       Pending* asked = waiting_.front();
       waiting_.pop_front();
-      Status ready = fail(ErrorCode::kIo, "the disk failed");
+      Status ready = fail(ErrorCode::kIo, "the disk has failed");
       if (!failed_) ready = co_await active_.look_for_room();
       if (ready.is(ErrorCode::kIo)) disk_failed(ready.error());
       asked->status = std::move(ready);
@@ -115,7 +115,7 @@ Task<void> SegmentWriter::write_groups() {
 Task<void> SegmentWriter::write_group(std::vector<Pending*> group) {
   size_t next = 0;
   while (next < group.size()) {
-    Status ready = fail(ErrorCode::kIo, "the disk failed");
+    Status ready = fail(ErrorCode::kIo, "the disk has failed");
     // After a failed sync nobody knows what the next one would say.
     if (!failed_) {
       const DiskWaits::Timer timer(options_.waits, active_.folder(), DiskWaits::Kind::kWrite);

@@ -56,8 +56,8 @@ std::string CipherChoice::explain(const std::vector<std::string>& names) const {
   std::string processors;
   for (const std::string& node : names) processors += (processors.empty() ? "" : ", ") + node;
   processors += names.empty()       ? "no data node or gateway is known to lack AES instructions"
-                : names.size() == 1 ? " has no AES instructions"
-                                    : " have no AES instructions";
+                : names.size() == 1 ? " does not support AES instructions"
+                                    : " do not support AES instructions";
   if (options_.set)
     return fmt::format("{}, as configured by the `encryption` setting; {}", name, processors);
   return fmt::format("{}, because {}", name, processors);

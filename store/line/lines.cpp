@@ -132,7 +132,7 @@ Status Lines::check(const Running& running) const {
                                          node_name(transfer.node));
   if (!lane.unanswered.empty() &&
       now - std::max({running.began, lane.answered, *lane.unanswered.begin()}) >= transfer.patience)
-    return fail(ErrorCode::kTimeout, "no data is getting through on the network link to node " +
+    return fail(ErrorCode::kTimeout, "data transfer has stalled on the network link to node " +
                                          node_name(transfer.node));
   return {};
 }

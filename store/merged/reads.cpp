@@ -20,7 +20,7 @@ Task<Result<MergedRow>> MergedRows::look_up(RegisterKey key, TimePoint deadline)
   }
   // A hint tells of a key; that there is none only a replica can tell.
   if (!seen.from_replica && row.context.empty())
-    co_return fail(ErrorCode::kUnavailable, "no replica of the key's partition is responding");
+    co_return fail(ErrorCode::kUnavailable, "none of the replicas for this key are responding");
   co_return row;
 }
 
@@ -52,7 +52,7 @@ Task<Result<MergedRows::Rows>> MergedRows::rows(RegisterKey begin, std::string e
   CO_TRY(MergedCalls::Gathered seen, co_await calls_.gather(std::move(question), deadline));
   if (!seen.from_replica)
     co_return fail(ErrorCode::kUnavailable,
-                   "no replica of one of the bucket's partitions is responding");
+                   "all replicas of one of the bucket's partitions are unreachable");
   Rows found;
   std::string last;  // all answers tell of keys up to here
   std::map<std::string, MergedRow> joined;
@@ -188,8 +188,8 @@ Task<Result<bool>> MergedRows::seal(BucketId bucket, TimePoint deadline) {
   }
   if (!live && !all)
     co_return fail(ErrorCode::kUnavailable,
-                   "an available bucket can be deleted only while all nodes are online, because an "
-                   "offline node may have accepted writes to it");
+                   "a bucket with 'available' consistency can be deleted only while all nodes are "
+                   "online, because an offline node may have accepted writes to it");
   co_return !live;
 }
 

@@ -35,7 +35,7 @@ Job RowDelivery::job() {
   job.progress = [this] {
     JobProgress progress;
     if (local_.hints() + owed_count_ > 0)
-      progress.doing = fmt::format("{} of available buckets waiting for delivery to replicas",
+      progress.doing = fmt::format("{} in available buckets waiting to be sent to replicas",
                                    human_count(local_.hints() + owed_count_, "row"));
     return progress;
   };

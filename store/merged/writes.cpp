@@ -63,7 +63,7 @@ Task<Result<std::string>> MergedWrites::mutate(RegisterKey key, Mutation mutatio
     if (!next) co_return tl::unexpected<Error>(std::move(reply).error());
   }
   if (topology_.is_gateway())
-    co_return fail(ErrorCode::kUnavailable, "no replica of this key is responding to the gateway");
+    co_return fail(ErrorCode::kUnavailable, "the gateway cannot reach any replica for this key");
   co_return co_await coordinate(std::move(key), std::move(mutation), deadline);
 }
 

@@ -30,7 +30,9 @@ struct ColdRow {
   char database = 0;
   bool reads_on = false;  // a cursor came to it, and will need the rows that follow
 };
-inline tl::unexpected<Error> row_is_cold() { return fail(ErrorCode::kOverloaded, "a cold row"); }
+inline tl::unexpected<Error> row_is_cold() {
+  return fail(ErrorCode::kOverloaded, "the row is not cached in memory");
+}
 
 // Rows in order, each verified. Lives on the loop thread, never across a co_await.
 class FoldCursor {

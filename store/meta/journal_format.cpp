@@ -46,7 +46,7 @@ Result<std::optional<JournalHeader>> decode_journal_header(std::string_view sect
     return std::optional<JournalHeader>();
   if (format != kJournalFormat)
     return fail(ErrorCode::kInvalid,
-                "the journal has format " + std::to_string(format) +
+                "the journal uses format " + std::to_string(format) +
                     ", but this version supports only format 1; run the version that wrote it");
   return std::optional<JournalHeader>(header);
 }

@@ -97,8 +97,9 @@ Task<Status> JournalRecovery::replay_file(size_t i,
     for (uint32_t n = 0; n < record->batches; ++n, ++expected) {
       std::optional<WriteBatch> batch = decode_batch(payload);
       if (!batch)
-        co_return fail(ErrorCode::kCorrupt, fmt::format("{} has a malformed batch at byte {}; {}",
-                                                        file.path, at, kRebuildAdvice));
+        co_return fail(ErrorCode::kCorrupt,
+                       fmt::format("{} contains a malformed batch at byte {}; {}", file.path, at,
+                                   kRebuildAdvice));
       if (expected > last_sequence_) {
         last_sequence_ = expected;
         apply(expected, std::move(*batch));

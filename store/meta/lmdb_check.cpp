@@ -58,10 +58,11 @@ Status LmdbCheck::end_tree() {
   if (said.entries != found.entries || said.branches != found.branches ||
       said.leaves != found.leaves || said.overflows != found.overflows || said.depth != found.depth)
     return fail(ErrorCode::kCorrupt,
-                fmt::format("{} has {} on {}, expected {} on {}", file_->name(),
+                fmt::format("{} has {} in {}, but its header specifies {} and {}", file_->name(),
                             human_count(found.entries, "row"),
                             human_count(found.branches + found.leaves + found.overflows, "page"),
-                            said.entries, said.branches + said.leaves + said.overflows));
+                            human_count(said.entries, "row"),
+                            human_count(said.branches + said.leaves + said.overflows, "page")));
   if (tree.kind == Kind::kRows) found_.rows += found.entries;
   trees_.erase(trees_.begin());
   begun_ = false;

@@ -60,7 +60,7 @@ Status check_format(const std::string& file, MDB_txn* txn, MDB_dbi meta) {
     return fail(
         ErrorCode::kInvalid,
         fmt::format(
-            "{} has format {}, but this version supports format {}; run the version that wrote it",
+            "{} uses format {}, but this version supports format {}; run the version that wrote it",
             file, format, kMetadataFormat));
   return {};
 }

@@ -126,7 +126,7 @@ Status LmdbFile::open_file(std::optional<uint64_t> transaction) {
   if (transaction) {
     state_ = *transaction % 2 == 0 ? first : second;
     if (state_.transaction != *transaction)
-      return fail(ErrorCode::kOverloaded, "the state to be checked was overwritten");
+      return fail(ErrorCode::kOverloaded, "the metadata was modified before it could be checked");
   } else if (first.transaction + 1 != second.transaction &&
              second.transaction + 1 != first.transaction &&
              first.transaction + second.transaction != 0) {

@@ -68,7 +68,7 @@ Result<KvSnapshot> decode_snapshot_header(std::string_view bytes) {
     return fail(ErrorCode::kCorrupt, "damaged snapshot header");
   if (format != kSnapshotFormat)
     return fail(ErrorCode::kInvalid,
-                fmt::format("the snapshot has format {}, but this version supports format {}; use "
+                fmt::format("the snapshot uses format {}, but this version supports format {}; run "
                             "the version that wrote it",
                             format, kSnapshotFormat));
   return snapshot;

@@ -78,8 +78,9 @@ Task<Result<ObjectInfo>> ObjectChanges::change(OpenBucket bucket, std::string ke
   if (version) {
     CO_TRY(VersionName name, co_await heads_.known_version(at, key, std::move(*version), deadline));
     if (!name.null && at->space.available)
-      co_return fail(ErrorCode::kNoSuchVersion,
-                     "only the current version can be modified in an available bucket");
+      co_return fail(
+          ErrorCode::kNoSuchVersion,
+          "only the current version can be modified in a bucket with 'available' consistency");
     *want.mutable_target() = to_message(name);
   }
   std::string made;

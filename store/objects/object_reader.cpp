@@ -45,7 +45,7 @@ Status apply_range(const RangeSpec& range, GetResult& result) {
 Task<Status> ObjectReader::apply_part_range(HeadAt& head, uint32_t part, GetResult& result,
                                             TimePoint deadline) {
   if (head.row.parts() == 0) {
-    if (part != 1) co_return fail(ErrorCode::kInvalidPart, "the object has no such part");
+    if (part != 1) co_return fail(ErrorCode::kInvalidPart, "the requested part does not exist");
     result.partial = head.row.size() > 0;
     co_return Status();
   }
@@ -64,7 +64,7 @@ Task<Status> ObjectReader::apply_part_range(HeadAt& head, uint32_t part, GetResu
                        result.checksum.full_object};
     co_return Status();
   }
-  co_return fail(ErrorCode::kInvalidPart, "the object has no such part");
+  co_return fail(ErrorCode::kInvalidPart, "the requested part does not exist");
 }
 
 Task<Result<GetResult>> ObjectReader::open(GetRequest request, bool with_body, TimePoint deadline) {

@@ -65,8 +65,8 @@ Task<Result<bool>> ObjectRewrapper::rewrap(OpenBucket bucket, std::string key, s
   CO_TRY(OpenBucket at, co_await rows_.writable(std::move(bucket), deadline));
   if (at->space.available)
     co_return fail(ErrorCode::kNotImplemented,
-                   "cannot rewrap objects in an available bucket, because this could hide writes "
-                   "from another site");
+                   "cannot rewrap objects in a bucket with 'available' consistency, because this "
+                   "could hide writes from another site");
   std::optional<std::string> asked;
   if (at->has_versions()) asked = std::move(version);
   CO_TRY(HeadAt head, co_await heads_.find(at, key, std::move(asked), false, deadline));

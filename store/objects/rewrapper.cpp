@@ -132,7 +132,7 @@ std::string Rewrapper::doing() const {
     if (!now) continue;
     text += fmt::format("{}{}: {} rewrapped", text.empty() ? "" : "; ", name,
                         human_count(now->done, "object"));
-    if (!now->bucket.empty()) text += ", now in bucket " + now->bucket;
+    if (!now->bucket.empty()) text += ", currently processing bucket " + now->bucket;
   }
   return text;
 }

@@ -308,10 +308,9 @@ std::optional<Acceptor::Outcome> Acceptor::without_data(TableId id, std::string_
     auto refused = kv_.get(refused_store_key(version));
     if (!refused) return refusal(refused.error());
     if (*refused)
-      return refusal(Error{
-          ErrorCode::kUnavailable,
-          "the data for this write arrived too long ago and has been discarded; send it again",
-          {}});
+      return refusal(Error{ErrorCode::kUnavailable,
+                           "the data for this write has expired and was discarded; send it again",
+                           {}});
   }
   return std::nullopt;
 }

@@ -26,11 +26,10 @@ struct Attempt : tl::expected<T, Setback> {
 
 // What most operations end with when they do not succeed.
 inline Error no_quorum() {
-  return {
-      ErrorCode::kUnavailable, "too few of the partition's replicas responded for a quorum", {}};
+  return {ErrorCode::kUnavailable, "cannot reach a quorum of the partition's replicas", {}};
 }
 inline tl::unexpected<Error> bucket_changed() {
-  return fail(ErrorCode::kStale, "the bucket has changed; read it again");
+  return fail(ErrorCode::kStale, "the bucket was modified during the request; try again");
 }
 
 inline tl::unexpected<Setback> try_again(Error why = no_quorum()) {

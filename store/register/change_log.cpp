@@ -88,7 +88,7 @@ Result<ChangeLog::Page> ChangeLog::read(PartitionId partition, LogPosition from,
     // Its readers would otherwise fail at the same page forever.
     logs_.erase(partition);
   }
-  return fail(ErrorCode::kStale, "the change log no longer has these entries");
+  return fail(ErrorCode::kStale, "the requested entries are no longer in the change log");
 }
 
 Result<ChangeLog::Page> ChangeLog::read_pages(PartitionId partition, LogPosition from,

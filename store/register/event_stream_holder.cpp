@@ -7,7 +7,9 @@ namespace {
 
 constexpr Duration kLookAtWritesEvery = std::chrono::milliseconds(2);
 
-tl::unexpected<Error> stream_lost() { return fail(ErrorCode::kStale, "the ballot was lost"); }
+tl::unexpected<Error> stream_lost() {
+  return fail(ErrorCode::kStale, "the leadership of the partition has changed");
+}
 
 void add_change(ChangePage& page, const Rank& position, std::string key, std::optional<Entry> row) {
   ++page.positions;

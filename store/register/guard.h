@@ -40,7 +40,8 @@ struct BlockUnderWay {
 // quorum.
 inline constexpr std::string_view kBlockLate = "block-late";
 inline tl::unexpected<Error> block_late() {
-  return fail(ErrorCode::kConflict, "the row's block has not arrived", std::string(kBlockLate));
+  return fail(ErrorCode::kConflict, "the data block for this write has not arrived yet",
+              std::string(kBlockLate));
 }
 
 // What a replica checks before it takes an Accept. The holder's own replica vouches for the same,

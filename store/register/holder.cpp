@@ -77,7 +77,7 @@ Task<Result<std::string>> Holder::execute_locked(RegisterKey key, std::string st
     if (tries == kMutationAttemptsMax / 2)
       if (const auto held = holdings_.held(key.partition)) holdings_.drop(key.partition, *held);
     if (mutation.under != Ballot{} && holdings_.held(key.partition) != mutation.under)
-      co_return fail(ErrorCode::kStale, "the ballot was lost");
+      co_return fail(ErrorCode::kStale, "the leadership of the partition has changed");
     CO_TRY(Ballot ballot, co_await takeovers_.hold(key.partition, deadline));
     if (mutation.up_to && *mutation.up_to < ballot && !SEEDED_BUG("register-proposal-unbound"))
       co_return fail(ErrorCode::kConflict, "the partition leader has a newer ballot",

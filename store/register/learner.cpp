@@ -17,7 +17,9 @@ constexpr int kAskedAgainMax = 3;
 constexpr int kFloorsMetMax = 4;
 constexpr Duration kChangeStep = std::chrono::milliseconds(1000);
 
-tl::unexpected<Error> ballot_lost() { return fail(ErrorCode::kStale, "the ballot was lost"); }
+tl::unexpected<Error> ballot_lost() {
+  return fail(ErrorCode::kStale, "the leadership of the partition has changed");
+}
 
 // The answers to a Learn that came so far.
 struct Heard {

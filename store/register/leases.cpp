@@ -19,7 +19,9 @@ constexpr Duration kWritesEndAfter = std::chrono::seconds(1);
 constexpr size_t kWantedMax = 32, kGenerationsMax = 1024;  // of one partition
 constexpr int kPagesForListing = 16;
 
-Reply not_leased() { return refusal({ErrorCode::kUnavailable, "no lease", {}}).reply; }
+Reply not_leased() {
+  return refusal({ErrorCode::kUnavailable, "this node does not hold a read lease", {}}).reply;
+}
 
 }  // namespace
 

@@ -19,7 +19,7 @@ Result<ReplicasRef> Placement::for_looking(PartitionId partition) {
     known_.assign(layout->current.partitions(), nullptr);
   }
   if (partition >= known_.size())
-    return fail(ErrorCode::kInvalid, "the layout has no such partition");
+    return fail(ErrorCode::kInvalid, "the partition does not exist in the layout");
   ReplicasRef& known = known_[partition];
   if (!known) {
     auto made = std::make_shared<Replicas>(replicas_of(topology_, partition));

@@ -241,7 +241,9 @@ Task<Result<RangePage>> RangeReader::range_left(RangeQuery query, TimePoint dead
     if (!walk && !walk.error().again) co_return bucket_changed();
     if (walk) mine = std::move(*walk);
   }
-  if (!mine) co_return fail(ErrorCode::kUnavailable, "no node that has a copy is responding");
+  if (!mine)
+    co_return fail(ErrorCode::kUnavailable,
+                   "none of the nodes that store this data are responding");
   if (others.empty()) co_return page_of(query, std::move(*mine));
   request.stop = mine->cut ? mine->last : std::string();
   request.limit = UINT64_MAX;

@@ -79,7 +79,7 @@ Task<Result<ReadResult>> KeyReader::read_left(RegisterKey key, bool with_inline,
   if (replies.who(said_yes).empty()) {
     const bool corrupt = !replies.who(is_corrupt).empty();
     co_return fail(corrupt ? ErrorCode::kCorrupt : ErrorCode::kUnavailable,
-                   "no node that has a copy is responding");
+                   "none of the nodes that store this data are responding");
   }
   const Judged judged = judge(*at, replies);
   Reply highest;

@@ -159,7 +159,8 @@ Task<Result<std::string>> Router::mutate(RegisterKey key, Mutation mutation, Tim
     // It did nothing: its layout is another one, or it is gone.
     co_await calls_.pause(kRouteRetryPause);
   }
-  co_return fail(ErrorCode::kUnavailable, "no replica that can write this key responded");
+  co_return fail(ErrorCode::kUnavailable,
+                 "none of the replicas that accept writes for this key responded");
 }
 
 // The holder's answer was lost, so the operation is looked for. Errors: those of Holder::find.

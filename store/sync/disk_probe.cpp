@@ -37,7 +37,7 @@ std::string DiskProbe::doubt() const {
   if (scrub_.follows_damage() && !SEEDED_BUG("block-damage-isolated"))
     return "a spot check found disk damage, and the follow-up scrub has not finished yet";
   if (reading_since_ && clock_.now() - *reading_since_ >= kDiskPatience)
-    return "a disk has not responded to a spot check for a minute";
+    return "a disk has not responded to a spot check for over a minute";
   return metadata_error_;
 }
 

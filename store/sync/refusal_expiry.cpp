@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/core/human.h"
 #include "base/core/seeded_bug.h"
 #include "store/meta/refused.h"
 #include "store/quorum/replicas.h"
@@ -21,7 +22,9 @@ Job RefusalExpiry::job(Duration pause) {
   job.first_after = pause;
   job.pause = every(pause);
   job.due = [this] { return all_alive(topology_, all_members(topology_).others); };
-  job.progress = [this] { return JobProgress{std::to_string(expired_) + " expired"}; };
+  job.progress = [this] {
+    return JobProgress{human_count(expired_, "deletion record") + " expired"};
+  };
   return job;
 }
 

@@ -148,7 +148,7 @@ RowSyncReport RowCatchUp::finish(Session& session) {
   report.quorum = session.at.sets.quorum(done);
   if (report.complete()) report.why.clear();
   if (report.left > 0 && report.why.empty())
-    report.why = "some writes with an uncertain outcome have not been settled yet";
+    report.why = "some writes with an unknown outcome have not been resolved yet";
   // As of the start: what came since may have come behind the walk.
   if (session.check_attachments && report.complete() && report.peers_by_log == 0)
     attachments_checked_[session.partition] = session.changes;
@@ -441,7 +441,7 @@ Task<void> RowCatchUp::settle_row(RegisterKey key, Rank above, TimePoint deadlin
   if (settled) {
     ++report.settled;
   } else {
-    report.why = "cannot settle a write with an uncertain outcome: " + to_string(settled.error());
+    report.why = "cannot resolve a write with an unknown outcome: " + to_string(settled.error());
   }
 }
 

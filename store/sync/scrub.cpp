@@ -199,7 +199,7 @@ Job Scrub::job() {
       progress.doing +=
           ", about " +
           human_span(static_cast<int64_t>(ratio * static_cast<double>(ms_of(read_for_)))) +
-          " of reading left";
+          " of read time remaining";
     }
     progress.bytes_per_second = static_cast<uint64_t>(bytes_per_second());
     return progress;

@@ -57,7 +57,8 @@ Task<Result<SettleReport>> Settler::settle(PartitionId partition, TimePoint dead
     // What this replica tells itself must be as durable as what others tell.
     CO_TRY_STATUS(co_await kv_.durable(kv_.visible_version()));
     if (!peers_.current(session.at))
-      co_return fail(ErrorCode::kStale, "the layout has changed; settling must be repeated");
+      co_return fail(ErrorCode::kStale,
+                     "the layout has changed; pending writes must be resolved again");
     for (size_t i = 0; i < page.ranges.size(); ++i) {
       std::vector<NodeId> same{peers_.self()};
       for (const SyncPeers::Answer& one : verdicts)
@@ -80,8 +81,9 @@ Status Settler::advance(const Session& session, const SettleReport& report,
                         const std::string& place) {
   if (report.left == 0) cursors_[session.partition] = {session.at.epoch, place};
   if (place.empty() || !peers_.over(session.deadline)) return {};
-  if (report.left > 0) return fail(ErrorCode::kUnavailable, "some rows have not been settled yet");
-  return fail(ErrorCode::kTimeout, "settling has not finished yet");
+  if (report.left > 0)
+    return fail(ErrorCode::kUnavailable, "some pending writes have not been resolved yet");
+  return fail(ErrorCode::kTimeout, "pending writes are still being resolved");
 }
 
 Task<Status> Settler::settle_range(Session& session, SettleReport& report, std::string behind,
@@ -101,15 +103,16 @@ Task<Status> Settler::settle_range(Session& session, SettleReport& report, std::
     std::vector<SyncPeers::Answer> lists = co_await peers_.ask_others(session.at, request, until);
     CO_TRY_STATUS(co_await kv_.durable(kv_.visible_version()));
     if (!peers_.current(session.at))
-      co_return fail(ErrorCode::kStale, "the layout has changed; settling must be repeated");
+      co_return fail(ErrorCode::kStale,
+                     "the layout has changed; pending writes must be resolved again");
     if (!own) co_return tl::unexpected<Error>(own.error());
     lists.push_back({peers_.self(), std::move(*own)});
     std::vector<NodeId> answered;
     for (const SyncPeers::Answer& one : lists) answered.push_back(one.node);
     if (!sets.quorum(answered) && !SEEDED_BUG("sync-settle-below-quorum"))
-      co_return fail(ErrorCode::kUnavailable,
-                     "too few of the partition's replicas responded for a quorum in both the old "
-                     "and the new layout");
+      co_return fail(
+          ErrorCode::kUnavailable,
+          "cannot reach a quorum of the partition's replicas in both the old and the new layout");
     // Only up to the smallest last place of the lists that were cut.
     more = false;
     std::string end = to;

@@ -17,7 +17,7 @@ constexpr Duration kPullTime = std::chrono::milliseconds(80);  // beyond the rou
 Result<Replicas> SyncPeers::place(PartitionId partition) const {
   std::shared_ptr<const LayoutState> layout = topology_.layout();
   if (!layout || partition >= layout->current.partitions())
-    return fail(ErrorCode::kInvalid, "the layout has no such partition");
+    return fail(ErrorCode::kInvalid, "the partition does not exist in the layout");
   Replicas at = replicas_of(topology_, partition);
   if (!at.self_in) return fail(ErrorCode::kInvalid, "this node is not a replica of the partition");
   return at;

@@ -25,7 +25,8 @@ constexpr size_t kBucketsMax = 100000;
 Task<Result<BucketRef>> Buckets::create(NewBucket bucket, TimePoint deadline) {
   const std::string &name = bucket.name, &owner = bucket.owner;
   if (bucket.consistency == Consistency::kAvailable && !available_)
-    co_return fail(ErrorCode::kNotImplemented, "this node does not support available buckets");
+    co_return fail(ErrorCode::kNotImplemented,
+                   "this node does not support buckets with 'available' consistency");
   if (bucket.consistency == Consistency::kAvailable && prepare_available) {
     CO_TRY_STATUS(co_await prepare_available(deadline));
   }
@@ -205,7 +206,8 @@ Task<Result<bool>> Buckets::is_empty(std::string name, rows::BucketRow row, Time
 // cut off might. Hints and rows on their way count as held.
 Task<Status> Buckets::delete_available(std::string name, rows::BucketRow row, TimePoint deadline) {
   if (!available_)
-    co_return fail(ErrorCode::kNotImplemented, "this node does not support available buckets");
+    co_return fail(ErrorCode::kNotImplemented,
+                   "this node does not support buckets with 'available' consistency");
   BucketId id = BucketId::from_bytes(row.id()).value_or(BucketId{});
   uint64_t expect = row.generation();
   row.set_generation(expect + 1);

@@ -73,7 +73,7 @@ std::string Expirer::doing() const {
   if (buckets_ == 0) return "no bucket has lifecycle rules";
   std::string text = human_count(progress_.removed, "object") + " removed, " +
                      human_count(progress_.aborted, "upload") + " aborted";
-  if (progress_.refused > 0) text += ", " + std::to_string(progress_.refused) + " refused";
+  if (progress_.refused > 0) text += ", " + std::to_string(progress_.refused) + " skipped";
   return text;
 }
 

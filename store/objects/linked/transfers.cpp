@@ -137,7 +137,7 @@ Task<Result<UploadAt>> Transfers::find_open(OpenBucket at, std::string key, Uplo
   CO_TRY(UploadAt upload,
          co_await uploads_.find(std::move(at), std::move(key), id, false, deadline));
   if (upload.row.transfer().empty() || upload.row.state() != rows::UploadRow::OPEN)
-    co_return fail(ErrorCode::kNoSuchUpload, "the transfer has ended");
+    co_return fail(ErrorCode::kNoSuchUpload, "the transfer has already been completed or aborted");
   co_return upload;
 }
 
