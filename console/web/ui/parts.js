@@ -32,8 +32,8 @@ export const sentence = (text) => english(text.replace(/^./, (c) => c.toUpperCas
 // The reason of an error in the logs, which speak of grants in the words of the command line.
 export function loggedReason(reason) {
   if (!reason) return null;
-  if (reason.startsWith("covey bucket allow grants")) return t("The user has access to this bucket, but not for this action.");
-  return /^no (policy, )?covey bucket allow/.test(reason) ? t("The user has not been granted access to this bucket.") : sentence(reason);
+  if (reason.startsWith("the user's `covey bucket allow` grant")) return t("The user has access to this bucket, but not for this action.");
+  return /\bno (policy, )?(ACL or )?`covey bucket allow`/.test(reason) ? t("The user has not been granted access to this bucket.") : sentence(reason);
 }
 
 // ---- forms: each control shows and changes `state[name]`
