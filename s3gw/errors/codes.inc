@@ -72,7 +72,8 @@ S3_CODE(InvalidTargetBucketForLogging, 400,
 S3_CODE(InvalidToken, 400, "The provided token is malformed or otherwise not valid.")
 S3_CODE(InvalidURI, 400, "Couldn't parse the specified URI.")
 S3_CODE_AS(KmsDisabled, "KMS.DisabledException", 400, "The encryption key is disabled.")
-S3_CODE_AS(KmsNotFound, "KMS.NotFoundException", 400, "The specified encryption key does not exist.")
+S3_CODE_AS(KmsNotFound, "KMS.NotFoundException", 400,
+           "The specified encryption key does not exist.")
 S3_CODE(KeyTooLongError, 400, "Your key is too long")
 S3_CODE(MalformedACLError, 400,
         "The XML you provided was not well-formed or did not validate against our published schema")
