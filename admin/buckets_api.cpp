@@ -168,9 +168,9 @@ Task<Result<api::Bucket>> BucketsApi::set_stale_reads(api::StaleReads request) {
   CO_TRY_STATUS(check_level(core_.topology, kLocalReadsLevel, "stale reads"));
   CO_TRY(const BucketRef before, co_await find(name));
   if (before->space.available)
-    co_return fail(
-        ErrorCode::kInvalid,
-        "bucket " + name + " is an available bucket, so a disconnected site can already read it");
+    co_return fail(ErrorCode::kInvalid,
+                   "bucket " + name +
+                       " uses `available` consistency, so a disconnected site can already read it");
   std::optional<std::string> kept;
   if (request.on) kept = "1";
   auto bucket = co_await core_.buckets.set(name, kStaleReadsSetting, kept, core_.soon());

@@ -20,8 +20,8 @@ Status check_erasure_level(const Topology& topology) {
   const auto layout = topology.layout();
   if (layout && layout->level >= kErasureLevel) return {};
   return fail(ErrorCode::kInvalid,
-              "this feature requires all nodes to have been running this release for 10 minutes; "
-              "see `covey status`");
+              "this feature becomes available 10 minutes after all nodes are upgraded to this "
+              "release; see `covey status`");
 }
 
 ClassesApi::ClassesApi(AdminRegistry& admin, const AdminCore& core, StorageClasses& classes)

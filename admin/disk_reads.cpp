@@ -40,7 +40,8 @@ std::vector<Problem> probe_problems(const std::string& node, const DiskProbe& pr
   problem.what = fmt::format("node {}: {}", node, doubt);
   problem.over = "node " + node + ": the disks passed verification";
   problem.means =
-      "the copies on this node do not count until they are verified; do not stop another node";
+      "the copies on this node do not count toward redundancy until they are verified; do not stop "
+      "another node";
   problem.next = {fmt::format("check the disks on {}: dmesg | tail", node)};
   if (scrub.follows_damage())
     problem.next.push_back(

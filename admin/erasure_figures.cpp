@@ -22,8 +22,8 @@ void tell_erasure(MetricText& out, const ErasureFigures& figures) {
   out.add("covey_coding_left_bytes", "Space that erasure coding has yet to free on this node.",
           figures.to_free_bytes);
   out.add("covey_coded_at_risk_bytes",
-          "Size of the erasure-coded objects that would be lost with this node, because another "
-          "node is down.",
+          "Size of the erasure-coded objects that would be lost if this node failed, because "
+          "another node is down.",
           figures.at_risk_bytes);
 }
 

@@ -224,7 +224,8 @@ std::vector<Problem> LayoutAdmin::change_problems() const {
   problem.severity = Severity::kBroken;
   problem.what = fmt::format("waiting for free space on {}: {}", full, problem.what);
   problem.means = "no data is lost; the change resumes when space is available";
-  problem.next = {"free up or add space there, or revert the change: covey layout revert"};
+  problem.next = {
+      "free up or add disk space on the affected nodes, or revert the change: covey layout revert"};
   return {problem};
 }
 

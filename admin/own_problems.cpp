@@ -31,7 +31,8 @@ Problem stuck_line(const std::string& node, const std::vector<NodeId>& others) {
   problem.over = "node " + node + ": block transfers resumed";
   problem.means = "uploads must use another node, and replication is delayed";
   problem.next = {
-      fmt::format("check on {} that large packets get through: ping -M do -s 1400 ADDRESS", node),
+      fmt::format(
+          "on {}, check that large packets reach the other node: ping -M do -s 1400 ADDRESS", node),
       "check the disks on the other node: covey doctor"};
   return problem;
 }
@@ -114,7 +115,7 @@ std::vector<Problem> vote_problems(const std::string& node, const std::string& w
   problem.kind = "does-not-vote", problem.severity = Severity::kBroken, problem.node = node;
   problem.what = "node " + node + " is not voting: " + waits;
   problem.over = "node " + node + " is voting again";
-  problem.means = "its copies do not count until it votes again";
+  problem.means = "its copies do not count toward a quorum until it votes again";
   if (recover_on.empty()) return {problem};
   problem.means = fmt::format(
       "the cluster can be recovered from {}, which has the newest state, but everything written "
@@ -304,7 +305,7 @@ std::vector<Problem> folder_problems(const std::string& node,
     problem.means =
         "its blocks count as missing until the directory is readable again; no blocks are deleted";
     problem.next = {
-        fmt::format("check on {} that the disk is connected, and mount it: dmesg | tail", node),
+        fmt::format("on {}, check that the disk is connected and mounted: dmesg | tail", node),
         fmt::format("if the disk is lost, mount a new one or remove the directory from data_dirs, "
                     "then restart {}: systemctl restart covey",
                     node)};
@@ -367,7 +368,7 @@ std::vector<Problem> cache_problems(const std::string& node, const std::string& 
   problem.over = "node " + node + ": the cache is working again";
   problem.means = "reads still work and are served by the data nodes";
   problem.next = {
-      fmt::format("check on {} that the disk is mounted and has free space: df -h {}", node, dir)};
+      fmt::format("on {}, check that the disk is mounted and has free space: df -h {}", node, dir)};
   return {problem};
 }
 
@@ -376,8 +377,8 @@ std::vector<Problem> row_problems(const std::string& node, const MergedRows::Pro
   Problem problem;
   problem.kind = "rows-wait", problem.severity = Severity::kNote, problem.node = node;
   problem.what = fmt::format(
-      "node {} is holding {} of available buckets until the replicas are reachable again", node,
-      human_count(available.hints, "row"));
+      "node {} is holding {} from `available` buckets until their replicas are reachable again",
+      node, human_count(available.hints, "row"));
   return {problem};
 }
 

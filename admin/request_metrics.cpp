@@ -11,7 +11,7 @@ void tell_requests(MetricText& out, const RequestCounters& requests) {
     for (const auto& [status, count] : one.counter->statuses())
       out.line({{"operation", one.counter->name()}, {"code", std::to_string(status)}}, count);
   out.add("covey_s3_stale_answers_total",
-          "Responses served from this site's own copy while no majority was reachable.",
+          "Responses served from the local copy while no majority was reachable.",
           requests.stale_answers);
   out.family("covey_s3_received_bytes_total", "Bytes received in S3 request bodies.");
   for (const One& one : requests.all())

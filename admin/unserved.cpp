@@ -69,10 +69,9 @@ std::string Unserved::keys() const {
 }
 
 std::string Unserved::what() const {
-  std::string text = no_requests
-                         ? fmt::format("no bucket{} can be read, written or listed",
-                                       some_available ? " other than available buckets" : "")
-                         : keys() + " cannot be read or written";
+  std::string text = no_requests ? fmt::format("no bucket{} can be read, written or listed",
+                                               some_available ? " with strong consistency" : "")
+                                 : keys() + " cannot be read or written";
   if (stale.size() == 1) text += ", except for stale reads of bucket " + stale[0];
   if (stale.size() > 1) text += fmt::format(", except for stale reads of {} buckets", stale.size());
   return text;

@@ -28,8 +28,9 @@ Status change_users(Ids& list, const std::vector<std::string>& ids, bool revoke)
     if (!revoke && at == list.end()) list.Add(std::string(id));
   }
   if (static_cast<size_t>(list.size()) <= kListedUsersMax) return {};
-  return fail(ErrorCode::kInvalid, "name at most " + std::to_string(kListedUsersMax) +
-                                       " owners or readers: use --all-owners, or a role");
+  return fail(ErrorCode::kInvalid,
+              "at most " + std::to_string(kListedUsersMax) +
+                  " owners or readers can be listed; use --all-owners or a role instead");
 }
 
 // The ids of the users and roles that `given` names. An id in `known` may be of a deleted user.

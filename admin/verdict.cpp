@@ -102,7 +102,7 @@ void add_waiting_reasons(const std::vector<NodeView>& nodes, const NodeId& box, 
                                       human_count(owed, "block copy", "block copies")));
   if (behind > 0)
     out.reasons.push_back(
-        fmt::format("the other nodes are still comparing {}, because one of them was offline",
+        fmt::format("the other nodes are still synchronizing {} because one of them was offline",
                     human_count(behind, "partition")));
 }
 
@@ -153,7 +153,7 @@ Departure judge_departure(const LayoutState& layout, const std::vector<NodeView>
   if (view == nodes.end()) return out;
   out.has_only_copy = may_have_only_copy(*view, buckets);
   if (out.has_only_copy)
-    out.reasons.emplace_back("it may have the only copy of some writes to available buckets");
+    out.reasons.emplace_back("it may have the only copy of some writes to `available` buckets");
   if (view->arbiter && view->block_bytes > 0 && !out.outage.any() &&
       block_copies(layout.current) < layout.current.copies)
     out.reasons.push_back("it is still transferring " + human_size(view->block_bytes) +

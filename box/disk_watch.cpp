@@ -186,8 +186,8 @@ Problem DiskWatch::full(const One& disk, bool refuses_rows) const {
   problem.means = refuses_rows ? "the node rejects uploads; reads and deletes still work"
                                : "the disk accepts no new data; reads and deletes still work";
   problem.next = {
-      "delete objects (space is reclaimed after about 20 minutes), free up or add space on the "
-      "disk, or add a node: covey invite"};
+      "delete objects (their space is reclaimed after reclaim_delay, 10 minutes by default), free "
+      "up or add space on the disk, or add a node: covey invite"};
   problem.refuses_writes = refuses_rows;
   return problem;
 }

@@ -143,10 +143,9 @@ Status check_way(const passwd& user, const std::string& folder) {
 Status give_folder(const passwd& user, const std::string& folder) {
   std::error_code error;
   if (is_in(folder, kEmptied))
-    return fail(
-        ErrorCode::kInvalid,
-        folder +
-            " is emptied when the service or the machine starts; choose a different directory");
+    return fail(ErrorCode::kInvalid, folder +
+                                         " is cleared when the service starts or the machine "
+                                         "reboots; choose a different directory");
   const bool there = fs::exists(folder, error);
   if (!there) {
     fs::create_directories(folder, error);

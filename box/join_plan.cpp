@@ -39,13 +39,13 @@ Result<JoinWay> way_to_join(const Box& box, const ClusterId& cluster) {
   if (!box.cluster) return JoinWay::kFresh;
   if (*box.cluster == cluster && !box.alone) return JoinWay::kBack;
   if (*box.cluster == cluster && !box.buckets.empty())
-    return fail(ErrorCode::kConflict,
-                "this node is a clone that has the same cluster ID but stores its data separately "
-                "(buckets: " +
-                    list(box.buckets) +
-                    "). Nothing was changed. If any objects exist only on this node, copy them to "
-                    "the cluster with an S3 client. Then stop covey on this node, move meta_dir "
-                    "and data_dirs aside, and join again");
+    return fail(
+        ErrorCode::kConflict,
+        "this node is a clone with the same cluster ID but its own separate data (buckets: " +
+            list(box.buckets) +
+            "). Nothing was changed. If any objects exist only on this node, copy them to "
+            "the cluster with an S3 client. Then stop covey on this node, move meta_dir "
+            "and data_dirs aside, and join again");
   if (!box.others.empty())
     return fail(ErrorCode::kConflict,
                 "this node is a member of another cluster, together with " + list(box.others) +

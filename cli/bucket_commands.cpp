@@ -81,8 +81,8 @@ void add_bucket_commands(Command root) {
       .option("--key", create.owner.key, "an access key of the owner")
       .required()
       .option("--consistency", create.consistency,
-              "`strong` (default) or `available`, in which disconnected sites keep accepting "
-              "writes and concurrent writes are merged")
+              "`strong` (default) or `available`; with `available`, disconnected sites keep "
+              "accepting writes and concurrent writes are merged")
       .one_of({"strong", "available"});
   auto& named = root.arguments<api::ByBucket>();
   add("conflicts",

@@ -43,14 +43,15 @@ Exit run_invite(const Cli& cli, const std::string& expires, const std::string& t
   if (cli.json) return print_json_line(invitation), kExitOk;
   if (!to.empty()) {
     fmt::print(
-        "this node will try to connect to {} for {} (at most one hour). Run this command there. "
-        "Keep the token secret; anyone who has it can join:\n  covey join {} --listen --serve\n",
+        "this node will try to connect to {} for {} (at most one hour). Run the following command "
+        "on that machine. Keep the token secret; anyone who has it can join the cluster:\n  covey "
+        "join {} --listen --serve\n",
         to, expires, invitation.token);
     return kExitOk;
   }
   fmt::print(
-      "run this command {} within {}. Keep the token secret; anyone who has it can join:\n  covey "
-      "join {} --serve\n",
+      "run the following command {} within {}. Keep the token secret; anyone who has it can join "
+      "the cluster:\n  covey join {} --serve\n",
       is_local ? "for each additional node on this machine" : "on each new machine", expires,
       invitation.token);
   return kExitOk;

@@ -109,7 +109,7 @@ void print_node_check(const api::NodeCheck& check) {
     fmt::print("the other copies of {} were verified within the last {} s\n",
                human_count(held - unverified, "partition"), check.member->verified_within_s);
   if (unverified > 0)
-    fmt::print("in {}, another node's copy has not been verified since that node started\n",
+    fmt::print("for {}, a copy on another node has not been verified since that node started\n",
                human_count(unverified, "partition"));
   // A sample misses single bad blocks, so the scrub's age is the rest of the evidence.
   for (const api::SampledNode& other : check.others) {

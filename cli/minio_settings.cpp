@@ -89,7 +89,7 @@ Status find_and_load_env_file(Variables& variables, bool image_defaults) {
   const std::string missing = "MINIO_CONFIG_ENV_FILE: " + named + " does not exist";
   if (variables.get({"COVEY_SECRET_KEY", "MINIO_ROOT_PASSWORD", "MINIO_SECRET_KEY"}).empty())
     return usage_error(missing +
-                       ", and no root key is set. Provide the file, or unset the variable");
+                       ", and no root key is set. Provide the file or unset the variable");
   fmt::print(stderr, "! {}\n", missing);
   return {};
 }
@@ -125,10 +125,13 @@ Status refuse_minio_restrictions(Variables& variables) {
   if (is_minio_off(variables.get({"MINIO_API_ROOT_ACCESS"})))
     return refuse("MINIO_API_ROOT_ACCESS=off", "disable the root key with `covey key disable`");
   if (const std::string worm = variables.get({"MINIO_WORM"}); !worm.empty() && !is_minio_off(worm))
-    return refuse("MINIO_WORM", "use object lock (docs/guide/object-lock.md)");
-  constexpr const char* kUsePolicies = "write its rules as policies (docs/guide/policies.md)";
+    return refuse("MINIO_WORM", "use object lock instead (see docs/guide/object-lock.md)");
+  constexpr const char* kUsePolicies =
+      "express its rules as policies instead (see docs/guide/policies.md)";
   constexpr std::pair<const char*, const char*> kUnsupported[] = {
-      {"MINIO_CONFIG", "pass its root key, addresses and certificates as variables and options"},
+      {"MINIO_CONFIG",
+       "pass the root key, addresses and certificates as environment variables and options "
+       "instead"},
       {"MINIO_INTERFACE", "pass the address of that interface with --address"},
       {"MINIO_POLICY_PLUGIN_URL", kUsePolicies},
       {"MINIO_POLICY_OPA_URL", kUsePolicies},

@@ -49,7 +49,7 @@ void print_rollback_losses(const api::RecoveryPlan& plan) {
       "reappear\n- earlier writes that the replica had missed, for example while it was offline\n");
   if (plan.coded)
     fmt::print(
-        "! objects that were written and erasure-coded between two backups, so that only one node "
+        "! objects that were written and erasure-coded between two backups, because only one node "
         "has a part of them; `covey status` will list them\n");
   fmt::print(
       "Nodes with older data will keep their IDs and blocks, and fetch the newer metadata.\n\n");

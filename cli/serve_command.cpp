@@ -136,8 +136,8 @@ void warn_of_unused_certificates(const std::filesystem::path& certs) {
                  entry.string());
     else if (is_there(entry / "public.crt"))
       fmt::print(stderr,
-                 "! the certificate in {} is not served: Covey uses one certificate for all host "
-                 "names. List them all in {}\n",
+                 "! the certificate in {} is ignored because Covey uses one certificate for all "
+                 "host names; list all names in {}\n",
                  entry.string(), (certs / "public.crt").string());
   }
 }

@@ -62,8 +62,8 @@ class Watch {
     bool silent = false;
     for (;;) {
       const auto reply = ask_node(config_, api::kTrace, request);
-      if (!reply && !silent) say(name, "is not responding: " + reply.error().message);
-      if (reply && silent) say(name, "is responding again");
+      if (!reply && !silent) say(name, "cannot be traced: " + reply.error().message);
+      if (reply && silent) say(name, "is being traced again");
       silent = !reply;
       if (reply)
         print(name, parse_json(reply->text));

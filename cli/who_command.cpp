@@ -66,7 +66,7 @@ void print_records(const std::vector<api::RawJson>& records) {
 // Errors: why the node's records are missing.
 Result<api::ObjectRecords> ask_one(const Config& config, const api::TraceRequest& request) {
   const auto reply = ask_node(config, api::kTrace, request);
-  if (!reply) return fail(reply.code(), "is not responding: " + reply.error().message);
+  if (!reply) return fail(reply.code(), "could not be queried: " + reply.error().message);
   api::ObjectRecords found;
   if (!api::read_json(reply->text, found) || !found.log.on.has_value())
     return fail(ErrorCode::kNotImplemented, "is running an older release that has no object log");

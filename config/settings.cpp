@@ -257,8 +257,8 @@ std::vector<Setting> disk_settings() {
 std::vector<Setting> network_settings() {
   return {
       {"seeds", for_example(R"(["192.168.1.7:3901"])"), kReload,
-       "The gossip addresses of any other nodes. Host names are re-resolved. The first node of a "
-       "cluster has no seeds.",
+       "The gossip addresses of one or more other nodes. Host names are re-resolved. The first "
+       "node of a cluster has no seeds.",
        "a list of up to 64 gossip addresses, such as [\"192.168.1.7:3901\"]",
        texts(&Config::seeds, 0, kSeedsMax, [](const std::string& s) { return may_resolve(s); }),
        texts(&Config::seeds, 0, kSeedsMax, tolerated_seed)},
@@ -424,7 +424,8 @@ std::vector<Setting> log_settings() {
        "The number of rotated access log files to keep.", "a number from 0 to 1000",
        count(&Config::access_log_old_files, 0, 1000)},
       {"audit_log", by_default("true"), kReload,
-       "Record administrative actions in logs/audit.log in the first data directory.",
+       "Record administrative actions in logs/audit.log and object access in logs/objects, both in "
+       "the first data directory. `covey who` reads the object log.",
        "true or false", boolean(&Config::audit_log)},
       {"bucket_log_interval", by_default(R"("5m")"), kRestart,
        "How often new log records are delivered for buckets with server access logging (?logging).",

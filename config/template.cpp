@@ -46,8 +46,8 @@ std::string toml_text_or_list(const std::vector<std::string>& texts) {
 
 std::string config_template() {
   std::string out = comment(
-      "Covey's settings. Commented-out settings show their defaults unless marked as examples. "
-      "See docs/reference/settings.md.");
+      "Covey configuration file. Commented-out settings show their defaults unless marked as "
+      "examples. See docs/reference/settings.md.");
   for (const SettingGroup& group : setting_groups()) {
     out += fmt::format("\n# ---- {}\n", group.title);
     for (const Setting& one : group.settings) {

@@ -11,7 +11,9 @@
 #include <sys/timex.h>
 #include <unistd.h>
 
+#include <cerrno>
 #include <cstdio>
+#include <cstring>
 #include <memory>
 
 #include "base/core/human.h"
@@ -66,10 +68,18 @@ void open_files(const Config&, Notes& notes) {
 void secret(const Config& config, Notes& notes) {
   struct stat file {};
   const char* path = config.secret_file.c_str();
-  if (::stat(path, &file) != 0)
+  if (::stat(path, &file) != 0) {
+    const int error = errno;
+    if (error != ENOENT)
+      return notes.bad(
+          fmt::format("cannot access {}: {}", path, std::strerror(error)),
+          error == EACCES
+              ? "run this command as root or as the user that runs the node"
+              : "check `secret_file` in covey.toml and the disk that contains the file");
     return notes.bad(config.secret_file + " is missing",
                      "run `covey invite` on another node and then `covey join TOKEN` on this one, "
                      "or restore the file from the saved output of `covey secret show`");
+  }
   if ((file.st_mode & 077) == 0) return notes.fine("readable only by its owner");
   notes.bad(config.secret_file +
                 " is accessible to other users; anyone who has the secret can join the cluster",

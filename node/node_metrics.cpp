@@ -40,8 +40,8 @@ void tell_waits(MetricText& out, Duration longest_turn, const DiskWaits& disks) 
 void tell_logs(MetricText& out, RequestLog& requests, const BucketLogs* buckets) {
   out.add("covey_access_log_dropped_lines_total",
           "Access log lines dropped because the disk was too slow.", requests.dropped());
-  out.add("covey_object_log_dropped_lines_total", "Records that the object log could not store.",
-          requests.objects().dropped());
+  out.add("covey_object_log_dropped_lines_total",
+          "Records that could not be written to the object log.", requests.objects().dropped());
   if (buckets)
     out.add("covey_bucket_log_dropped_lines_total",
             "Bucket log lines (?logging) that could not be stored.", buckets->dropped());

@@ -25,9 +25,9 @@ Task<Result<api::Empty>> SecretBackup::confirm(api::Secret copy) {
   const std::optional<ClusterSecret> secret = ClusterSecret::parse(copy.secret);
   const std::string id = secret_id(secrets_.use);
   if (!secret || secret_id(*secret) != id)
-    co_return fail(
-        ErrorCode::kInvalid,
-        "this is not the current cluster secret; make a new copy with `covey secret show`");
+    co_return fail(ErrorCode::kInvalid,
+                   "the backup does not match the current cluster secret; make a new backup with "
+                   "`covey secret show`");
   WriteBatch batch;
   batch.put(node_row_key(kSecretBackupRow), id);
   batch.use_reserve();

@@ -20,7 +20,7 @@ Task<Result<uint64_t>> count_start(Kv& kv, uint64_t session) {
     Reader reader(stored->bytes);
     starts = reader.u64();
     if (!reader.done())
-      co_return fail(ErrorCode::kCorrupt, "cannot decode this node's start counter");
+      co_return fail(ErrorCode::kCorrupt, "cannot decode this node's startup counter");
   }
   std::string value;
   Writer(value).u64(++starts);
@@ -41,7 +41,7 @@ Result<StartHistory> load_start_history(Kv& kv) {
   TRY(const auto stored, kv.get(node_row_key(kStartHistoryRow)));
   if (!stored) return StartHistory();
   auto history = decode_start_history(stored->bytes);
-  if (!history) return fail(ErrorCode::kCorrupt, "cannot decode this node's start history");
+  if (!history) return fail(ErrorCode::kCorrupt, "cannot decode this node's startup history");
   return history;
 }
 

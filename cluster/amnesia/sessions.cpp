@@ -83,8 +83,8 @@ std::string describe(Verdict verdict, const Mark& mark, const SessionStart& star
         start.recovered, mark.sequence);
   if (verdict == Verdict::kCopied)
     return fmt::format(
-        "its disk is an outdated or duplicate copy (this is start {} at sequence {}, but other "
-        "nodes recorded a different start {} at sequence {})",
+        "its disk is an outdated or duplicate copy (this is startup {} at sequence {}, but other "
+        "nodes recorded a different startup {} at sequence {})",
         start.boot, start.recovered, mark.boot, mark.sequence);
   return "no problem was found";
 }
@@ -164,7 +164,7 @@ Result<StartHistory> decode_start_history(std::string_view bytes) {
   Reader r(bytes);
   StartHistory history = get_history(r);
   if (!r.done() || history.empty())
-    return fail(ErrorCode::kInvalid, "malformed node start history");
+    return fail(ErrorCode::kInvalid, "malformed node startup history");
   return history;
 }
 

@@ -53,7 +53,7 @@ void StartCheck::follow_recoveries() {
   if (!rejection_ || rejection_->recoveries >= recoveries || state_ != State::kForgot) return;
   rejection_.reset(), rejected_by_.clear();
   if (damaged_) return;
-  log_info("the cluster was recovered, so this node's earlier rejection no longer applies");
+  log_info("the cluster was recovered, so this node is no longer barred from voting");
   began_ = runtime_.clock.now();
   for (auto& [member, opinion] : opinions_) opinion.answered = false;
   become(State::kAsking);

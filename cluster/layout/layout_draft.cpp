@@ -246,9 +246,9 @@ Status LayoutDrafts::add_named(LayoutDraft& draft, const std::string& name) cons
   auto at = std::find_if(fresh.begin(), fresh.end(),
                          [&](const MemberView& node) { return node.id == meant.id; });
   if (at == fresh.end())
-    return fail(ErrorCode::kInvalid, meant.name + " is already a member; see `covey node list`");
+    return fail(ErrorCode::kInvalid, meant.name + " is a member already; see `covey node list`");
   if (is_listed(*layouts_.state(), *at))
-    return fail(ErrorCode::kInvalid, meant.name + " is already a gateway; see `covey node list`");
+    return fail(ErrorCode::kInvalid, meant.name + " is a gateway already; see `covey node list`");
   std::erase(draft.departed, at->id);
   size_t lines = draft.what.size();
   add_node(draft, *at, true);

@@ -30,8 +30,8 @@ struct LayoutDraft {
 
 // What is said of an arbiter or a gateway while the cluster's level is too low for it.
 inline constexpr const char* kRolesTooNew =
-    "arbiters and gateways require all members to have been running this release for 10 minutes; "
-    "upgrade the other nodes";
+    "arbiters and gateways become available 10 minutes after all members are upgraded to this "
+    "release; upgrade the other nodes";
 
 // What an operator wants.
 struct LayoutEdit {

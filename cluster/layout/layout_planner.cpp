@@ -166,7 +166,7 @@ Task<Status> LayoutPlanner::begin_unasked(LayoutDraft draft) {
   SizesByNode sizes;
   if (draft.heirs == 0) sizes = co_await ask_sizes(draft);
   if (layouts_.state()->epoch != epoch)
-    co_return fail(ErrorCode::kConflict, "another layout change started first");
+    co_return fail(ErrorCode::kConflict, "another layout change was started concurrently");
   CO_TRY(LayoutState joint,
          drafts_.joint_of(draft, partition_bytes(layouts_.state()->current, sizes)));
   const std::vector<std::string> why_not = problems(joint);

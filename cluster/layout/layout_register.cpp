@@ -211,7 +211,7 @@ Task<Status> LayoutRegister::decide(LayoutState base, LayoutState value, Voters 
     if (chosen)
       co_return bytes_ == mine
           ? Status()
-          : Status(fail(ErrorCode::kConflict, "a different layout was chosen"));
+          : Status(fail(ErrorCode::kConflict, "the members agreed on a different layout"));
     // Somebody else proposes too: let one of us finish.
     co_await runtime_.clock.sleep(
         std::chrono::milliseconds(50 + runtime_.rng.below(200) * (i + 1)));

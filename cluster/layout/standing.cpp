@@ -27,7 +27,8 @@ std::string Standing::refusal(const NodeId& from) const {
   auto state = layouts_.state();
   if (!state) return "this node has not joined the cluster yet";
   if (!retired_.empty()) return retired_;
-  if (has_node(state->lost, from)) return "the cluster was recovered without the requesting node";
+  if (has_node(state->lost, from))
+    return "the requesting node is not part of the recovered cluster";
   return {};
 }
 

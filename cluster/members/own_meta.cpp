@@ -106,7 +106,7 @@ std::vector<Problem> OwnMeta::problems() const {
                   config_.name, address_.advertise());
   problem.over = "node " + config_.name + ": `advertise` matches the machine's address again";
   problem.means =
-      "the node no longer announces the old address; the other nodes have found the new one";
+      "the node no longer advertises the old address; the other nodes have discovered the new one";
   problem.next = {fmt::format(
       "on {}, correct or remove the setting in {}, then restart the node: systemctl restart covey",
       config_.name, config_.file)};

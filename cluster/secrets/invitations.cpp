@@ -39,7 +39,7 @@ Task<Status> Invitations::visit(std::string box, std::chrono::seconds valid) {
   if (visited_.size() + found.size() > kVisitedMax)
     co_return fail(
         ErrorCode::kOverloaded,
-        "this node is already connecting to too many invited machines; wait for them to join");
+        "too many outgoing invitations are pending on this node; wait for those machines to join");
   visited_.insert(found.begin(), found.end());
   deps_.scope.spawn(keep_visiting(
       std::move(found), deps_.runtime.clock.after(std::min<Duration>(valid, kVisitsLastMax))));

@@ -72,14 +72,14 @@ void add_losses(const TargetReport& report, std::vector<Problem>& problems) {
   }
   if (report.dropped() > 0) {
     Problem problem =
-        target_problem("events-dropped", name, "has LOST EVENTS because the backlog was full",
+        target_problem("events-dropped", name, "has lost events because the backlog was full",
                        "no longer reports dropped events");
     problem.since.ms = report.dropped_ms();
     problem.means =
         "the objects are safe, but the receiver will never be notified of these changes";
     problem.next = {
         "show the number of lost events and the affected buckets: covey event list " + name,
-        "have the receiver list these buckets, then clear this warning: covey event forget " +
+        "have the receiver rescan these buckets, then clear this warning: covey event forget " +
             name};
     problems.push_back(std::move(problem));
   }

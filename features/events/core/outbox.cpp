@@ -212,7 +212,7 @@ bool Outbox::sent(uint64_t id, const SendOutcome& outcome, const OutboxTime& at)
   if (outcome.kind == Kind::kFault && ++item.faults < kFaultsMax) return false;
   item.count_try(at);
   if (patient_) item.first_ms = 0;
-  item.error = outcome.said.empty() ? "refused" : outcome.said;
+  item.error = outcome.said.empty() ? "rejected" : outcome.said;
   item.due = at.now + kAfterRefusal.pause(item.tries - 1);
   if (item.superseded) erase(known->second);
   return true;

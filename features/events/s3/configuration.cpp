@@ -139,8 +139,8 @@ ReplyTask put_event_rules(Call& call, Events& events, const XmlNode& document) {
   for (const RuleDestination& to : untested)
     if (to.failed)
       co_return bad_destination(call, to.arn,
-                                "The target did not accept the test event. An operator can find "
-                                "out why: covey event target test " +
+                                "The target did not accept the test event. An operator can "
+                                "diagnose the failure: covey event target test " +
                                     to.target->name());
   CO_TRY_STATUS(co_await keep_rules(call, events, kNotificationSetting, std::move(stored)));
   // A queue takes messages only once a rule names it. The rules hold by now, whatever comes of

@@ -94,7 +94,8 @@ class ImportSwitch {
     const int64_t paused_ms = ms_of(follower_.now() - paused_at_);
     if (cli_.json)
       return print_json(api::ImportSwitchReport{state, paused_ms, open_uploads_}), kExitOk;
-    fmt::print("The buckets are open. Writes were paused for {}{}.\n", human_span(paused_ms),
+    fmt::print("The buckets are now open to clients. Writes were paused for {}{}.\n",
+               human_span(paused_ms),
                given_.run.empty() ? ", measured from when the applications were ready" : "");
     if (!has_all_bodies(state))
       fmt::print(

@@ -121,7 +121,7 @@ std::string preparation_text(const api::ImportProgress& import) {
   // Other stores list no tags or locks, so each version is read, as in the first pass.
   const bool reads = !import.minio && import.versions_per_second > 0;
   return fmt::format(
-      "first {} every version again, which takes about {}; run `covey import prepare` before "
+      "{} every version again first, which takes about {}; run `covey import prepare` before "
       "stopping the applications",
       import.minio ? "lists" : "reads",
       span_of_seconds(reads ? import.versions / import.versions_per_second

@@ -30,7 +30,8 @@ std::string FinalCheck::refusal() const {
   return fmt::format(
       "the source store may contain data that is missing from this cluster ({}/{}: {}). Run `covey "
       "import check` to list all differences. Copy those objects to this cluster with an S3 client "
-      "or delete them from the source store, then finish again. Use --force to finish without them",
+      "or delete them from the source store, then run `covey import finish` again. Use --force to "
+      "finish without them",
       obstacle_->bucket, obstacle_->key, obstacle_->what);
 }
 

@@ -243,7 +243,7 @@ Task<Status> ImportRun::switch_over(ImportRef request) {
     co_return co_await answer(
         *request,
         "could not confirm that writes to the source store have stopped. Stop the applications "
-        "that use it or point them to this cluster, then switch again");
+        "that use it or point them to this cluster, then run `covey import switch` again");
   names_.report();
   if (ledger_.state.failed() > 0 && !request->force())
     co_return co_await answer(
@@ -325,10 +325,11 @@ Task<Status> ImportRun::finish(ImportRef request) {
       deps_.runtime, deps_.store, *term_.old, {request, ledger_.state}, &deps_.links};
   const Status compared = co_await final_check_.step(std::move(import));
   if (!compared)
-    co_return fail(compared.code(),
-                   fmt::format("the comparison with the source store failed: {}. Fix the error and "
-                               "finish again, or use --force to skip the comparison",
-                               compared.error().message));
+    co_return fail(
+        compared.code(),
+        fmt::format("the comparison with the source store failed: {}. Fix the error and run `covey "
+                    "import finish` again, or use --force to skip the comparison",
+                    compared.error().message));
   attempt_began_ = term_.now();  // only a time without progress counts
   if (!final_check_.is_done()) co_return Status();
   std::string refusal = final_check_.refusal();

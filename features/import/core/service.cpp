@@ -26,8 +26,8 @@ const char* why_not_now(rows::ImportRow::Action action, const ImportStatus& now)
   const bool gone_back = phase == State::CLOSING || phase == State::CLOSED;
   if (action == Row::CANCEL)
     return closed || phase == State::CLOSED ? ""
-                                            : "the buckets are open; first roll back to the source "
-                                              "store with `covey import back`";
+                                            : "the buckets are already open; run `covey import "
+                                              "back` first to roll back to the source store";
   if (action == Row::BACK)
     return closed ? "there is nothing to roll back before the switch; to end the import, run "
                     "`covey import cancel`"

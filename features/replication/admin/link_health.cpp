@@ -69,10 +69,11 @@ Problem link_behind(const LinkReport& report) {
       link_problem("link-behind", report.link(), "is far behind", "is no longer far behind");
   problem.since.ms = report.oldest_ms();
   problem.means =
-      "the pending changes are missing from the destination; they are being made faster than the "
-      "link can send them";
-  problem.next.push_back("increase the link's bandwidth or hours: covey link set " + report.link() +
-                         " --bandwidth ... --hours ...");
+      "changes are being made faster than the link can send them, so the destination is out of "
+      "date";
+  problem.next.push_back(
+      "increase the link's bandwidth limit or extend its scheduled hours: covey link set " +
+      report.link() + " --bandwidth ... --hours ...");
   return problem;
 }
 

@@ -97,8 +97,8 @@ Status check_marks(const BucketState& bucket, const std::string& link, const std
           link, there, bucket.name);
     if (mark_of(BucketId::from_bytes(one.id()).value_or(BucketId{})) == mark_of(bucket.id))
       return bad_link(
-          "bucket {} and a bucket reached through link {} happen to use the same tag in their "
-          "version IDs; delete and recreate whichever bucket is empty",
+          "the version IDs of bucket {} would collide with those of a bucket reached through link "
+          "{}; delete and recreate whichever bucket is empty",
           bucket.name, link);
   }
   return {};

@@ -27,14 +27,14 @@ bool is_fault_of_key(const Error& error) {
 }  // namespace
 
 Status check_restore_source(const BucketState& bucket) {
-  if (bucket.import.closed) return unfit_bucket(bucket, "is closed because of an import");
+  if (bucket.import.closed) return unfit_bucket(bucket, "is unavailable because of an import");
   if (bucket.has_versions() && bucket.consistency == Consistency::kStrong) return {};
   return unfit_bucket(
       bucket, "has never had versioning enabled, so there are no earlier versions to restore");
 }
 
 Status check_restore_target(const BucketState& target, bool in_place) {
-  if (target.import.closed) return unfit_bucket(target, "is closed because of an import");
+  if (target.import.closed) return unfit_bucket(target, "is unavailable because of an import");
   if (target.consistency != Consistency::kStrong)
     return unfit_bucket(target, "uses `available` consistency, but a restore requires `strong`");
   if (target.versioning == Versioning::kEnabled || (!in_place && !target.has_versions())) return {};
