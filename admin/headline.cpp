@@ -49,20 +49,21 @@ size_t needed_members(const HealthFacts& facts) {
 }
 
 std::string degraded(const HealthFacts& facts, const Health& health) {
-  const std::string down = fmt::format("degraded: {} of {} nodes down or cut off; ", facts.down,
+  const std::string down = fmt::format("degraded: {} of {} nodes unreachable; ", facts.down,
                                        facts.layout.current.members.size());
   if (const Problem* refusal = refusal_of(health)) return down + refusal->what;
   if (!health.serves_all)
-    return down + "some objects may be unreadable, since " +
+    return down + "some objects may be unreadable because " +
            who_has_gaps(facts.nodes, facts.outage.no_blocks, nullptr);
   const bool on_the_edge = facts.outage.any() || needed_members(facts) > 0;
-  return down + "everything is served, " +
-         (on_the_edge ? "but no further node may fail" : "and one more may fail");
+  return down + "all data is available, " +
+         (on_the_edge ? "but no further failure is tolerated"
+                      : "and one more failure is tolerated");
 }
 
 std::string not_healthy(const HealthFacts& facts, const Health& health) {
   if (const uint64_t lost = lost_objects(facts.nodes).count; lost > 0)
-    return fmt::format("data lost: {} cannot be read in full; the rest is served",
+    return fmt::format("data lost: {} cannot be read completely; all other data is available",
                        human_count(lost, "object"));
   const Problem* worst = refusal_of(health);
   if (!worst) worst = first_of_kind(health, kDiskFailed);
@@ -73,34 +74,34 @@ std::string not_healthy(const HealthFacts& facts, const Health& health) {
     const bool lacks = !node.gaps.lacking.empty();
     if (!lacks && node.partitions_behind == 0 && node.gaps.unchecked.empty()) continue;
     const std::string because = node.why_behind();
-    return fmt::format("recovering: {}node {} {}; wait before you stop another one",
-                       health.serves_all ? "everything is served, " : "", node.name,
+    return fmt::format("recovering: {}node {} {}; do not stop another node yet",
+                       health.serves_all ? "all data is available; " : "", node.name,
                        !because.empty() ? "has not caught up: " + because
-                       : lacks          ? "lacks blocks and fetches them"
-                                        : "catches up");
+                       : lacks          ? "is fetching missing blocks"
+                                        : "is catching up");
   }
   if (!worst)
     worst = first_problem(health, [](auto& one) { return one.severity == Severity::kBroken; });
   const size_t broken = count_of(health, Severity::kBroken);
   return "not healthy: " + worst->what +
-         (broken > 1 ? fmt::format(", and {} more", broken - 1) : "");
+         (broken > 1 ? " (and " + human_count(broken - 1, "other problem") + ")" : "");
 }
 
 std::string good_news(const HealthFacts& facts, const Health& health) {
   const Problem* import = first_problem(health, [](const Problem& one) {
     return one.kind == kImportUnfinished && one.severity == Severity::kWarning;
   });
-  if (import) return "importing: " + import->what + "; keep that store running";
+  if (import) return "importing: " + import->what + "; keep the source store running";
   const size_t members = facts.layout.current.members.size();
   const size_t needed = needed_members(facts);
-  std::string news = fmt::format("healthy: any one of {} nodes may fail", members);
+  std::string news = fmt::format("healthy: {} nodes, tolerates 1 failure", members);
   if (members == 1)
-    news = "healthy: one node, one copy of everything; it may not fail";
+    news = "healthy: 1 node, no redundancy";
   else if (needed == members)
-    news = fmt::format("healthy: all {} nodes are up, but none may fail", members);
+    news = fmt::format("healthy: {} nodes, {} must stay online", members,
+                       members == 2 ? "both" : "all");
   else if (needed > 0)
-    news =
-        fmt::format("healthy: all {} nodes are up, but {} of them may not fail", members, needed);
+    news = fmt::format("healthy: {} nodes, {} of which must stay online", members, needed);
   const size_t warnings = count_of(health, Severity::kWarning);
   return warnings > 0 ? news + "; " + human_count(warnings, "warning") : news;
 }
@@ -115,7 +116,7 @@ void conclude(const HealthFacts& facts, Health& health) {
     if (first_of_kind(health, kind)) health.fully_replicated = false;
   if (health.unserved.touches_buckets())
     health.summary =
-        fmt::format("UNAVAILABLE: {} ({} of {} nodes are down or cut off)", health.unserved.what(),
+        fmt::format("UNAVAILABLE: {} ({} of {} nodes unreachable)", health.unserved.what(),
                     facts.down, facts.layout.current.members.size());
   else if (facts.down > 0)
     health.summary = degraded(facts, health);

@@ -22,7 +22,7 @@ namespace {
 
 constexpr size_t kLossesShown = 10;
 constexpr const char* kReadMeanwhile =
-    "to read in the meantime what the other nodes have: covey recover --read-only";
+    "in the meantime, to read the data on the remaining nodes: covey recover --read-only";
 
 const NodeView* find(const std::vector<NodeView>& nodes, const NodeId& id) {
   auto it = std::find_if(nodes.begin(), nodes.end(), [&](const auto& n) { return n.id == id; });
@@ -56,8 +56,8 @@ std::string seeds_advice(const std::vector<NodeView>& nodes) {
   auto self = std::find_if(nodes.begin(), nodes.end(), [](const auto& n) { return n.seed != ""; });
   if (self == nodes.end()) return {};
   return fmt::format(
-      "if they run and this box has a new address, on each of them: set seeds = [\"{}\"] in "
-      "covey.toml, then systemctl reload covey",
+      "if they are running and this node's address has changed, set seeds = [\"{}\"] in covey.toml "
+      "on each of them, then run: systemctl reload covey",
       self->seed);
 }
 
@@ -79,16 +79,17 @@ void tell_losses(const LostObjects& lost, Health& health) {
   for (const auto& [bucket, count] : counts) {
     Problem problem = std::move(buckets[bucket]);
     problem.kind = "data-lost", problem.severity = Severity::kBroken, problem.bucket = bucket;
-    problem.what = bucket.empty()
-                       ? fmt::format("{} cannot be read in full: covey repair status lists them",
-                                     human_count(count, "more object"))
-                       : fmt::format("no node has a good copy of all data of {} in bucket {}: {}{}",
-                                     human_count(count, "object"), bucket, problem.what,
-                                     count > kLossesShown ? ", ..." : "");
-    problem.means = "reads of them fail; everything else is served";
+    problem.what =
+        bucket.empty()
+            ? fmt::format("{} cannot be read completely; to list them: covey repair status",
+                          human_count(count, "more object"))
+            : fmt::format("no node has an intact copy of {} in bucket {}: {}{}",
+                          human_count(count, "object"), bucket, problem.what,
+                          count > kLossesShown ? ", ..." : "");
+    problem.means = "reads of these objects fail; all other data is available";
     problem.next = {
-        "bring back a node or disk that had them; else restore the objects from a "
-        "backup, or delete them"};
+        "bring back a node or disk that stored them, or else restore the objects from a backup or "
+        "delete them"};
     problem.refuses_reads = true;
     health.problems.push_back(std::move(problem));
   }
@@ -126,10 +127,10 @@ void tell_down(const LayoutState& layout, const std::vector<NodeView>& nodes,
                     node && !node->address.empty() ? ", " + node->address : "");
     Problem problem;
     problem.kind = "node-down", problem.severity = Severity::kBroken, problem.node = member.name;
-    problem.what = called + " does not answer";
-    problem.over = called + " is back";
+    problem.what = called + " is not responding";
+    problem.over = called + " is responding again";
     problem.next = {fmt::format("on {}: systemctl restart covey", member.name)};
-    if (!outage.any()) problem.means = "the other copies serve everything";
+    if (!outage.any()) problem.means = "the other nodes are serving all data";
     // Without a quorum nobody can take it out, and where blocks are lacking it may have the last.
     if (outage.no_quorum.empty() && outage.no_blocks.empty()) {
       // An arbiter would have to take all objects of its last but one data node.
@@ -137,22 +138,25 @@ void tell_down(const LayoutState& layout, const std::vector<NodeView>& nodes,
                               block_copies(layout.current) < layout.current.copies &&
                               data_members(layout.current.members).size() == kCopiesBesideArbiter;
       problem.next.push_back(
-          needs_heir ? fmt::format("if {0} is lost for ever: covey invite, and on a new box: covey "
-                                   "join TOKEN --name {0}",
-                                   member.name)
-                     : fmt::format("if {0} is lost for ever: covey node remove {0}", member.name));
+          needs_heir
+              ? fmt::format("if {0} is permanently lost, run `covey invite`, then on a new "
+                            "machine: covey join TOKEN --name {0}",
+                            member.name)
+              : fmt::format("if {0} is permanently lost: covey node remove {0}", member.name));
     }
     // The problems of its path say what to do then.
     if (const NodeView* relay = lost_relay_of(nodes, member.id))
-      problem.means = "it was reached through " + relay->name + ", and may well be running",
+      problem.means =
+          "it was reachable only through " + relay->name + ", so it may still be running",
       problem.next = {};
     if (is_heard_without_path(nodes, member.id))
-      problem.means = "its gossip arrives, so it runs", problem.next = {};
+      problem.means = "it is running, because its gossip messages are still arriving",
+      problem.next = {};
     if (layout.replaced(member.id) && !outage.any()) {
       const auto heir = std::ranges::find(layout.next->members, member.name, &Member::name);
       problem.next.resize(std::min<size_t>(problem.next.size(), 1));
       if (up.contains(heir->id))
-        problem.next = {"a new node is taking its place: wait until the layout change has ended"};
+        problem.next = {"a new node is replacing it; wait for the layout change to finish"};
     }
     if (!outage.no_quorum.empty() && is_seen_by_gateway(nodes)) problem.next = {};
     if (node && node->since_seen > Duration::zero())
@@ -170,16 +174,17 @@ void tell_behind(const std::vector<NodeView>& nodes, Health& health) {
     problem.kind = "catching-up", problem.severity = Severity::kBroken, problem.node = node.name;
     problem.what =
         node.partitions_behind == 0
-            ? fmt::format("node {} still checks and fetches the blocks of {}", node.name,
+            ? fmt::format("node {} is still checking and fetching the blocks of {}", node.name,
                           human_count(node.gaps.unchecked.size(), "partition"))
-            : fmt::format(
-                  "node {} was away and still compares {} with the others{}", node.name,
-                  human_count(node.partitions_behind, "partition"),
-                  node.rows_behind > 0 ? ", lacking " + human_count(node.rows_behind, "row") : "");
+            : fmt::format("node {} was offline and is synchronizing {} with the other nodes{}",
+                          node.name, human_count(node.partitions_behind, "partition"),
+                          node.rows_behind > 0
+                              ? " (" + human_count(node.rows_behind, "row") + " behind)"
+                              : "");
     problem.over = "node " + node.name + " has caught up";
     const std::string because = node.why_behind();
-    problem.means =
-        because.empty() ? "wait before you stop another node" : "it tries again after: " + because;
+    problem.means = because.empty() ? "do not stop another node yet"
+                                    : "it is retrying after this error: " + because;
     health.problems.push_back(std::move(problem));
   }
 }
@@ -189,15 +194,15 @@ void tell_lacking(const std::vector<NodeView>& nodes, Health& health) {
     if (!node.member || node.gaps.lacking.empty()) continue;
     Problem problem;
     problem.kind = "blocks-missing", problem.severity = Severity::kBroken, problem.node = node.name;
-    problem.what = fmt::format("node {} lacks blocks in {}", node.name,
+    problem.what = fmt::format("node {} is missing blocks in {}", node.name,
                                human_count(node.gaps.lacking.size(), "partition"));
     problem.over = "node " + node.name + " has all its blocks again";
-    problem.means = "it fetches what other nodes have; do not stop another node meanwhile";
-    if (!node.gaps.error.empty()) problem.means += ". Its last try failed: " + node.gaps.error;
-    problem.next = {"see how far it is: covey repair status",
-                    fmt::format("if one of its disks is missing, mount it. Then, on {}: systemctl "
-                                "restart covey",
-                                node.name)};
+    problem.means = "it is fetching them from the other nodes; do not stop another node yet";
+    if (!node.gaps.error.empty()) problem.means += ". The last attempt failed: " + node.gaps.error;
+    problem.next = {
+        "check the progress: covey repair status",
+        fmt::format("if one of its disks is missing, mount it, then on {}: systemctl restart covey",
+                    node.name)};
     health.problems.push_back(std::move(problem));
   }
 }
@@ -210,10 +215,9 @@ void tell_copies(const std::vector<NodeView>& nodes, Health& health) {
     if (node.quarantined == 0) continue;
     Problem problem;
     problem.kind = "bad-records", problem.node = node.name;
-    problem.what =
-        fmt::format("node {}: {} on its disks failed the checksum or the read since it started",
-                    node.name, human_count(node.quarantined, "record"));
-    problem.means = "they are fetched again from other nodes; the disk may be dying";
+    problem.what = fmt::format("node {}: {} on its disks failed a checksum or a read since startup",
+                               node.name, human_count(node.quarantined, "record"));
+    problem.means = "the data is fetched again from other nodes; the disk may be failing";
     problem.next = {fmt::format("on {}: dmesg | grep -i error; smartctl -a /dev/DISK", node.name),
                     "covey repair status"};
     health.problems.push_back(std::move(problem));
@@ -222,13 +226,13 @@ void tell_copies(const std::vector<NodeView>& nodes, Health& health) {
   problem.severity = Severity::kNote;
   if (owed > 0) {
     problem.kind = "copies-owed";
-    problem.what = fmt::format("{} still to be written",
+    problem.what = fmt::format("{} waiting to be written",
                                owed == 1 ? "1 copy is" : fmt::format("{} copies are", owed));
     health.problems.push_back(problem);
   }
   if (to_repair > 0) {
     problem.kind = "blocks-to-repair";
-    problem.what = human_count(to_repair, "block") + " without a good copy on its node yet";
+    problem.what = human_count(to_repair, "block") + " waiting for repair";
     health.problems.push_back(problem);
   }
 }
@@ -239,9 +243,10 @@ void tell_refused_bodies(const LayoutState& layout, const Outage& outage,
   if (outage.no_uploads.empty()) return;
   Problem problem;
   problem.kind = "uploads-refused", problem.severity = Severity::kBroken;
-  problem.what = "uploads of more than 4 KiB are refused for " +
+  problem.what = "uploads larger than 4 KiB are rejected for " +
                  unserved_of(layout.current, outage.no_uploads, buckets).keys();
-  problem.means = "too few nodes answer and take new data; reads and deletes work";
+  problem.means =
+      "too few nodes are responding and accepting new data; reads and deletes still work";
   problem.next = {"delete objects, add disks to data_dirs, or add a node: covey invite"};
   problem.refuses_writes = true;
   health.problems.push_back(std::move(problem));
@@ -259,11 +264,12 @@ void tell_lone_box(const Layout& layout, const std::vector<NodeView>& nodes, Hea
   problem.kind = "lone-box", problem.node = box.name;
   problem.severity = left < all / 3 ? Severity::kWarning : Severity::kNote;
   problem.what = fmt::format(
-      "node {} is alone in zone {} and has to keep a copy of everything: the cluster is full at {} "
-      "of objects, where the other boxes could hold {}",
+      "node {} is the only node in zone {} and must store a copy of all data, which limits the "
+      "capacity to {}; the other nodes could hold {}",
       box.name, box.zone, human_size(all), human_size(lone->without_bytes));
-  problem.means = fmt::format("{} can still come", human_size(left));
-  problem.next = {fmt::format("set up the next box there: covey join TOKEN --zone {}", box.zone)};
+  problem.means = fmt::format("{} of that capacity is still free", human_size(left));
+  problem.next = {
+      fmt::format("add the next node to that zone: covey join TOKEN --zone {}", box.zone)};
   health.problems.push_back(std::move(problem));
 }
 
@@ -275,17 +281,18 @@ void tell_no_quorum(const std::vector<NodeView>& nodes, size_t down, const std::
   Problem problem;
   problem.kind = "no-quorum", problem.severity = Severity::kBroken;
   problem.what = unserved.what();
-  problem.over = "every key can be read and written again";
-  problem.means = unserved.no_requests ? "too few nodes know the buckets' names and settings"
-                  : unserved.touches_buckets()
-                      ? "buckets that lack keys cannot be listed; everything else is served"
-                      : "every existing bucket is served in full";
+  problem.over = "all keys can be read and written again";
+  problem.means =
+      unserved.no_requests
+          ? "too few of the nodes that store the bucket names and settings are available"
+      : unserved.touches_buckets()
+          ? "buckets with unavailable keys cannot be listed; all other requests are served"
+          : "all existing buckets are fully available";
   problem.next = {
-      fmt::format("start the {} not answer", down == 1 ? "node that does" : "nodes that do"),
+      fmt::format("start the {} not responding", down == 1 ? "node that is" : "nodes that are"),
       seeds_advice(nodes), kReadMeanwhile,
-      fmt::format(
-          "only if they can never be started again: covey recover {} (shows what would be lost)",
-          lost)};
+      fmt::format("only if they are permanently lost, review the data loss first: covey recover {}",
+                  lost)};
   std::erase(problem.next, "");
   // A recovery beside a member that runs would split the cluster.
   const auto may_run = [&nodes](const NodeView& node) {
@@ -293,14 +300,16 @@ void tell_no_quorum(const std::vector<NodeView>& nodes, size_t down, const std::
            (lost_relay_of(nodes, node.id) || is_heard_without_path(nodes, node.id));
   };
   if (std::ranges::any_of(nodes, may_run))
-    problem.next = {"restore the paths between the nodes: covey status --network", kReadMeanwhile};
+    problem.next = {"restore the network connections between the nodes: covey status --network",
+                    kReadMeanwhile};
   if (down > 1 && std::ranges::count_if(nodes, &NodeView::answers) == 1)
-    problem.next.insert(problem.next.begin(), "this node reaches no other one: check its own line");
+    problem.next.insert(problem.next.begin(),
+                        "this node cannot reach any other node; check its network connection");
   if (is_seen_by_gateway(nodes))
-    problem.next = {"check the network link of this gateway: covey status --network",
+    problem.next = {"check the network connection of this gateway: covey status --network",
                     "check the cluster on one of its members: covey status",
-                    "if the members have new addresses, put one into `seeds` of covey.toml here, "
-                    "then: systemctl reload covey"};
+                    "if the members have new addresses, add one to `seeds` in covey.toml on this "
+                    "gateway, then run: systemctl reload covey"};
   if (down == 0) problem.next.clear();  // they answer, and say why they do not vote
   problem.refuses_reads = problem.refuses_writes = unserved.touches_buckets();
   health.problems.push_back(std::move(problem));
@@ -313,8 +322,8 @@ Health not_ready(const std::vector<NodeView>& nodes) {
   problem.kind = "not-joined", problem.severity = Severity::kBroken;
   problem.what = "this node has not joined a cluster yet";
   problem.next = {
-      "check that one of its `seeds` runs and holds the same secret: covey status "
-      "(there)"};
+      "check that one of the nodes in `seeds` is running and has the same secret; on that node: "
+      "covey status"};
   for (const NodeView& node : nodes) {
     const Problem* own = node.own_problem(problem.kind);
     // It has found others, so it knows better than that.
@@ -367,9 +376,10 @@ Health judge_health(const LayoutState* layout, const std::vector<NodeView>& node
   if (health.healthy && members < 3) {
     Problem problem;
     problem.kind = "few-nodes", problem.severity = Severity::kNote;
-    problem.what = members == 1 ? "there is one copy of everything" : "both nodes have to run";
-    problem.next = {fmt::format("to survive the loss of a node, have {}: covey invite",
-                                human_count(3 - members, "more node"))};
+    problem.what = members == 1 ? "the cluster stores only one copy of all data"
+                                : "both nodes must stay online";
+    problem.next = {fmt::format("add {} to survive a failure: covey invite",
+                                members == 1 ? "two nodes" : "a third node")};
     health.problems.push_back(std::move(problem));
   }
   return health;

@@ -16,7 +16,7 @@ constexpr Duration kBucketListTimeout = std::chrono::seconds(2);
 constexpr Duration kVerdictLifetime = std::chrono::seconds(60);
 constexpr size_t kSpareChecksMax = 8;  // at once: they need no credentials
 constexpr const char* kVerdictOutdated =
-    "unknown: this node has not checked the cluster for a minute";
+    "unknown: this node has not checked the cluster in the last minute";
 
 }  // namespace
 
@@ -40,6 +40,13 @@ Task<Status> HealthWatch::look() {
 std::vector<uint64_t> HealthWatch::weights() const {
   if (!sizes_ || !sizes_->latest() || !topology_.layout()) return {};
   return partition_weights(topology_.layout()->current, *sizes_->latest());
+}
+
+Task<SizesRef> HealthWatch::sizes(bool renew) {
+  if (!sizes_) co_return nullptr;
+  if (renew && sizes_->is_cheap_to_renew())
+    (void)co_await sizes_->fresh(clock_.after(kBucketListTimeout));  // else the last count stands
+  co_return sizes_->latest();
 }
 
 HealthWatch::Verdict HealthWatch::last() const {
@@ -136,7 +143,8 @@ bool HealthWatch::is_voting_member() const {
 
 HttpResponse HealthWatch::list_members() const {
   const auto layout = topology_.layout();
-  if (!layout || !is_voting_member()) return text_reply(503, "this node cannot tell\n");
+  if (!layout || !is_voting_member())
+    return text_reply(503, "this node cannot determine the members\n");
   std::set<std::string> names;
   for (const Member& member : layout->current.members) names.insert(member.name);
   if (layout->next)
@@ -167,14 +175,14 @@ Task<HttpResponse> HealthWatch::answer(std::string what, bool in_detail) {
 HttpResponse HealthWatch::answer_of_this_node(std::string_view what, bool in_detail) const {
   const bool reads = what == "read", writes = what == "write";
   if (!what.empty() && !reads && !writes && what != "member")
-    return text_reply(404, "there are /health, /health/read and /health/write\n");
+    return text_reply(404, "not found; use /health, /health/read or /health/write\n");
   if (const std::string why = retired_(); !why.empty())
     return text_reply(503, (in_detail ? why : "out of service") + "\n");
   const bool serves = sizes_ && topology_.layout();
   if (!serves) return text_reply(503, "starting\n");
   if (!what.empty() && is_outdated()) return text_reply(503, std::string(kVerdictOutdated) + "\n");
   if (what == "member" && !is_voting_member())
-    return text_reply(503, "no member, or without a majority\n");
+    return text_reply(503, "not a member, or no majority is reachable\n");
   bool refuses = false;
   std::string told;
   for (const Problem& problem : problems_.list()) {
@@ -188,9 +196,11 @@ HttpResponse HealthWatch::answer_of_this_node(std::string_view what, bool in_det
 
 void HealthWatch::tell(MetricText& out) const {
   if (!looked_) return;
-  out.add("covey_healthy", "1: nothing is broken in the cluster, as this node sees it.",
+  out.add("covey_healthy",
+          "1 if the cluster is healthy from this node's point of view, otherwise 0.",
           last().healthy);
-  out.family("covey_problem", "What `covey status` lists, of all nodes. Always 1.");
+  out.family("covey_problem",
+             "A problem that `covey status` reports for any node. The value is always 1.");
   for (const Problem& problem : problems_.list())
     out.line({{"kind", problem.kind},
               {"severity", severity_name(problem.severity)},

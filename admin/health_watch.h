@@ -28,7 +28,7 @@ class HealthWatch {
     std::function<std::vector<BucketRef>()> available;  // every node has these
   };
   // This node serves S3 now.
-  void serve(const SizeBook& sizes, BucketSources buckets) {
+  void serve(SizeBook& sizes, BucketSources buckets) {
     sizes_ = &sizes, buckets_ = std::move(buckets);
   }
 
@@ -44,6 +44,8 @@ class HealthWatch {
   std::optional<uint64_t> room_bytes() const { return room_bytes_; }
   // As partition_weights(); empty while they are not known.
   std::vector<uint64_t> weights() const;
+  // The sizes of all buckets; null while they are unknown. `renew`: counted again, if that is cheap.
+  Task<SizesRef> sizes(bool renew);
   // The problems have their times, and are merged.
   Task<Health> judge(const std::vector<NodeView>& nodes);
   // REQUIRES: there is a layout.
@@ -84,7 +86,7 @@ class HealthWatch {
   const Topology& topology_;
   ClusterView& view_;
   std::function<std::string()> retired_;
-  const SizeBook* sizes_ = nullptr;  // null until this node serves S3
+  SizeBook* sizes_ = nullptr;  // null until this node serves S3
   Problems problems_;                // of all nodes, as this one knows them
   BucketSources buckets_;
   Verdict last_;

@@ -104,32 +104,38 @@ void take_numbers(const api::NodeNumbers& said, NodeView& node) {
 
 void OwnNumbers::tell(MetricText& out) const {
   const Blocks::Usage usage = sources_.blocks.usage();
-  out.add("covey_block_used_bytes", "Blocks of objects on this node.", usage.used_bytes);
-  out.add("covey_block_slow_bytes", "Of those, the blocks on slow disks.", usage.slow_bytes);
+  out.add("covey_block_used_bytes", "Size of the object blocks on this node.", usage.used_bytes);
+  out.add("covey_block_slow_bytes", "Size of the object blocks on this node's slow disks.",
+          usage.slow_bytes);
   tell_erasure(out, sources_.erasure());
-  out.add("covey_block_reclaimable_bytes", "Deleted blocks whose space is not free yet.",
+  out.add("covey_block_reclaimable_bytes",
+          "Size of the deleted blocks whose space has not been reclaimed yet.",
           usage.reclaimable_bytes);
-  out.add("covey_copies_owed", "Copies of blocks that some replica still has to get.",
+  out.add("covey_copies_owed", "Block copies that are waiting to be written to a replica.",
           usage.copies_owed);
-  out.add("covey_bad_records_total", "Records on this node's disks that failed their checksums.",
-          usage.quarantined);
-  out.add("covey_blocks_to_repair", "Blocks whose copy here is bad or missing.", usage.to_repair);
+  out.add("covey_bad_records_total",
+          "Records on this node's disks that failed checksum verification.", usage.quarantined);
+  out.add("covey_blocks_to_repair", "Blocks whose copy on this node is corrupt or missing.",
+          usage.to_repair);
   out.add("covey_blocks_repaired_total",
-          "Bad or missing blocks that were fetched from other nodes.", usage.repaired);
+          "Corrupt or missing blocks that were fetched from other nodes.", usage.repaired);
   const CacheUsage cache = usage.cache.value_or(CacheUsage());
-  out.add("covey_cache_used_bytes", "Blocks in this gateway's cache.", cache.used_bytes);
-  out.add("covey_cache_hit_bytes_total", "Bytes that were read from the cache.", cache.hit_bytes);
-  out.add("covey_cache_fetched_bytes_total", "Bytes that the cache has fetched from other nodes.",
+  out.add("covey_cache_used_bytes", "Size of the blocks in this gateway's cache.",
+          cache.used_bytes);
+  out.add("covey_cache_hit_bytes_total", "Bytes read from the cache.", cache.hit_bytes);
+  out.add("covey_cache_fetched_bytes_total", "Bytes fetched into the cache from other nodes.",
           cache.fetched_bytes);
   if (losses_)
-    out.add("covey_lost_objects", "Objects of which some data has no good copy.", losses_->count());
+    out.add("covey_lost_objects", "Objects that have no intact copy of some of their data.",
+            losses_->count());
   const Behind behind = sources_.behind();
-  out.add("covey_partitions_behind", "Partitions that this node still compares with the others.",
+  out.add("covey_partitions_behind",
+          "Partitions that this node is still synchronizing with the other nodes.",
           behind.partitions);
   out.add("covey_partitions_incomplete",
-          "Partitions in which this node lacks blocks, or has not checked them since its start.",
+          "Partitions in which this node is missing blocks, or has not checked them since startup.",
           behind.gaps.unchecked.size() + behind.gaps.lacking.size());
-  out.add("covey_rows_behind", "Rows that this node still lacks.", behind.rows);
+  out.add("covey_rows_behind", "Rows that this node has not received yet.", behind.rows);
 }
 
 }  // namespace covey

@@ -44,6 +44,11 @@ std::vector<uint64_t> free_bytes(const Layout& layout, const std::vector<NodeVie
       free.push_back(*node->room_bytes);
       continue;
     }
+    // Nothing is known about a node that has been down since this one started.
+    if (!node->answers() && node->free_bytes == 0) {
+      free.push_back(member.capacity_bytes);
+      continue;
+    }
     // It does not answer, or is of a release that does not tell.
     const uint64_t used = std::min(node->used_bytes, member.capacity_bytes);
     free.push_back(std::min(node->free_bytes, member.capacity_bytes - used));
@@ -79,9 +84,9 @@ std::optional<Problem> imbalance_problem(const Layout& layout, const std::vector
   const bool is_urgent = room_of(layout, input.free_bytes, weights)->bytes < now.bytes / 3;
   problem.severity = is_urgent ? Severity::kWarning : Severity::kNote;
   problem.what = fmt::format("node {} holds more than its share of the data", problem.node);
-  problem.means = fmt::format("rebalancing raises the usable capacity from {} to about {}",
+  problem.means = fmt::format("rebalancing would raise the usable capacity from {} to about {}",
                               human_size(now.bytes), human_size(possible));
-  problem.next = {"see what would move: covey layout plan", "move it: covey layout apply"};
+  problem.next = {"preview the change: covey layout plan", "rebalance: covey layout apply"};
   return problem;
 }
 

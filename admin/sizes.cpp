@@ -36,13 +36,13 @@ std::optional<Problem> quota_problem(const Quota& quota, const Usage& held,
   if (!quota || percent < kQuotaWarningPercent) return std::nullopt;
   Problem problem;
   problem.kind = "quota-nearly-used";
-  problem.what = fmt::format("{} of the quota of {} are used: {}",
-                             percent >= 100 ? "all" : fmt::format("{} %", percent), whose,
-                             used_of(quota, held));
-  problem.over = "the quota of " + whose + " has room again";
-  problem.means = percent >= 100 ? "uploads there are refused; reads and deletes work"
-                                 : "uploads there are refused when all is used";
-  problem.next = {"delete objects there, or allow more: " + command};
+  problem.what =
+      fmt::format("{} has used {} of its quota: {}", whose,
+                  percent >= 100 ? "all" : fmt::format("{}%", percent), used_of(quota, held));
+  problem.over = "the quota of " + whose + " is no longer near its limit";
+  problem.means = percent >= 100 ? "uploads are rejected; reads and deletes still work"
+                                 : "uploads will be rejected when the quota is reached";
+  problem.next = {"delete objects, or raise the quota: " + command};
   return problem;
 }
 
@@ -70,7 +70,7 @@ void tell_user(api::User& shown, const Sizes* sizes, const UserSizes& user, Wall
 
 Result<Quota> changed_quota(const Quota& quota, const api::Quota& change) {
   if (!change.bytes && !change.objects)
-    return fail(ErrorCode::kInvalid, "a quota has bytes, objects or both");
+    return fail(ErrorCode::kInvalid, "a quota requires a limit on bytes, on objects, or on both");
   return Quota{change.bytes.value_or(quota.bytes), change.objects.value_or(quota.objects)};
 }
 
@@ -92,22 +92,25 @@ void tell_sizes(MetricText& out, const Sizes& sizes) {
         out.line({{"bucket", bucket->name}}, *value);
   };
   using Value = std::optional<int64_t>;
-  out.add("covey_buckets", "Buckets of the cluster.", sizes.buckets.size());
-  out.add("covey_objects", "Objects of the cluster.", all.objects);
-  out.add("covey_objects_size_bytes", "What users stored, each object counted once.", all.bytes);
-  out.add("covey_sizes_timestamp_seconds", "When the nodes were last asked for these figures.",
+  out.add("covey_buckets", "Number of buckets in the cluster.", sizes.buckets.size());
+  out.add("covey_objects", "Number of objects in the cluster.", all.objects);
+  out.add("covey_objects_size_bytes", "Total size of all objects, excluding redundant copies.",
+          all.bytes);
+  out.add("covey_sizes_timestamp_seconds", "Time at which the bucket sizes were last collected.",
           static_cast<double>(sizes.at.ms) / 1000);
   out.add("covey_sizes_partitions_missing", "Partitions whose figures may be incomplete.",
           sizes.silent.size() + sizes.behind.size());
-  series("covey_bucket_objects", "Objects of each of the largest buckets.",
+  series("covey_bucket_objects", "Number of objects in each of the largest buckets.",
          [&](const BucketState& b) -> Value { return sizes.of(b.id).objects; });
-  series("covey_bucket_size_bytes", "Their bytes.",
+  series("covey_bucket_size_bytes", "Size of the objects in each of the largest buckets.",
          [&](const BucketState& b) -> Value { return sizes.of(b.id).bytes; });
-  series("covey_bucket_unfinished_uploads", "Multipart uploads that are open there.",
+  series("covey_bucket_unfinished_uploads",
+         "Incomplete multipart uploads in each of the largest buckets.",
          [&](const BucketState& b) -> Value { return sizes.of(b.id).uploads; });
-  series("covey_bucket_quota_bytes", "What such a bucket may hold, where there is a quota.",
+  series("covey_bucket_quota_bytes", "Size limit of each of the largest buckets that has a quota.",
          [](const BucketState& b) -> Value { return b.quota.bytes; });
-  series("covey_bucket_quota_objects", "Likewise, in objects.",
+  series("covey_bucket_quota_objects",
+         "Object limit of each of the largest buckets that has a quota.",
          [](const BucketState& b) -> Value { return b.quota.objects; });
 }
 

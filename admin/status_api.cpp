@@ -5,6 +5,7 @@
 
 #include "admin/erasure_figures.h"
 #include "admin/problem_messages.h"
+#include "admin/redundancy.h"
 #include "admin/roles.h"
 #include "admin/room.h"
 #include "gossip/ring/arbiters.h"
@@ -61,6 +62,8 @@ Task<Result<api::ClusterStatus>> StatusApi::show() {
     return order != 0 ? order < 0 : a.id < b.id;
   });
   Health health = co_await health_.judge(nodes);
+  // A new count would wait for the nodes or disks that are in trouble.
+  const SizesRef sizes = co_await health_.sizes(health.healthy);
   std::shared_ptr<const LayoutState> layout = topology_.layout();
   NodeId self = topology_.self();
   if (std::string why = health_.retired(); !why.empty())
@@ -98,6 +101,8 @@ Task<Result<api::ClusterStatus>> StatusApi::show() {
       .bucket_copies = current.replicas(buckets_partition(current.partitions())).size(),
       .changing = layout->joint(),
       .object_copies = block_copies(current)};
+  if (sizes) status.contents = contents_of(*sizes, clock_.wall_now());
+  status.reduced_redundancy = reduced_redundancy(current, nodes, sizes.get());
   status.zones = health_.zones(nodes);
   status.arbiters = arbiters_of(current, nodes);
   const std::optional<Growth> more = co_await growth(layout);

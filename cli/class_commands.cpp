@@ -8,8 +8,6 @@
 namespace covey {
 namespace {
 
-constexpr uint64_t kWorthCodingBytes = 64 * kMiB;  // less is not worth a line
-
 struct ClassOptions {
   std::string name;
   bool coded = false, copies = false, slow = false, fast = false;
@@ -69,43 +67,7 @@ Exit run_class_set(const Cli& cli, const ClassOptions& wanted) {
   return kExitOk;
 }
 
-std::string coding_text(const api::Coding& coding) {
-  const api::ErasureFigures& sums = coding.sums;
-  std::string text;
-  if (sums.coded_bytes > 0)
-    text += fmt::format(
-        "erasure-coded: {} of objects, saving {}; losing two nodes would destroy up to {}\n",
-        human_size(sums.coded_bytes), human_size(sums.freed_bytes),
-        human_size(coding.two_boxes_bytes));
-  const std::pair<uint64_t, const char*> work[] = {
-      {sums.to_free_bytes, "space still to be freed by erasure coding:"},
-      {sums.to_undo_bytes, "space still needed to convert back to copies:"},
-      {sums.to_move_bytes, "data still to be moved to slow disks:"}};
-  for (const auto& [bytes, words] : work)
-    if (bytes > 0) text += fmt::format("{} {}\n", words, human_size(bytes));
-  const uint64_t more = sums.codable_bytes - std::min(sums.codable_bytes, sums.to_free_bytes);
-  if (more >= kWorthCodingBytes)
-    text += fmt::format(
-        "erasure-coding all classes would free {}, but losing two nodes would then destroy up to "
-        "{}; see `covey class --help`\n",
-        human_size(more), human_size(coding.two_boxes_then_bytes));
-  return text;
-}
-
 }  // namespace
-
-std::string forms_text(const api::ClusterStatus& status) {
-  std::string text = coding_text(status.coding);
-  auto rest = [](uint64_t all, uint64_t slow) { return human_size(all - std::min(all, slow)); };
-  for (const api::Node& node : status.nodes) {
-    if (!node.slow) continue;
-    const uint64_t used = node.slow->slow_used_bytes, free = node.slow->slow_free_bytes;
-    text += fmt::format("{}: fast disks {} used, {} free; slow disks {} used, {} free\n", node.name,
-                        rest(node.used_bytes, used), rest(node.free_bytes, free), human_size(used),
-                        human_size(free));
-  }
-  return text;
-}
 
 void add_class_commands(Command root) {
   constexpr const char* kClassHelp = "a storage class, such as STANDARD_IA";

@@ -2,7 +2,6 @@
 #include "cli/cli.h"
 
 #include <fmt/format.h>
-#include <sys/ioctl.h>
 #include <unistd.h>
 
 #include <CLI/CLI.hpp>
@@ -12,6 +11,7 @@
 #include "cli/help.h"
 #include "cli/manual.h"
 #include "cli/print.h"
+#include "cli/screen.h"
 #include "cli/serve_environment.h"
 #include "proto/protocol.h"
 #include "report/json.h"
@@ -152,11 +152,8 @@ std::string path_of(const CLI::App& app) {
 }
 
 std::string help_of(const CLI::App* app, const std::string&, CLI::AppFormatMode) {
-  constexpr size_t kUsual = 80, kLeast = 50, kMost = 100;
-  winsize window{};
-  const bool known = ::ioctl(STDOUT_FILENO, TIOCGWINSZ, &window) == 0 && window.ws_col > 0;
-  const size_t columns = known ? std::clamp<size_t>(window.ws_col, kLeast, kMost) : kUsual;
-  return help_text(path_of(*app), command_text(*app), columns);
+  constexpr size_t kUsualColumns = 80;
+  return help_text(path_of(*app), command_text(*app), terminal_columns().value_or(kUsualColumns));
 }
 
 Exit run_help(const Cli& cli, CLI::App& app, const std::vector<std::string>& words) {

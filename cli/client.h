@@ -1,6 +1,7 @@
 // Calls of the admin API through the node's socket. They block: commands have nothing else to do.
 #pragma once
 
+#include "cli/status_facts.h"
 #include "config/config.h"
 #include "proto/admin.api.h"
 
@@ -55,9 +56,10 @@ void print_json(const Message& message) {
 
 // What all commands share.
 struct Cli {
-  std::string config_file;                                        // --config
-  bool json = false;                                              // --json
-  std::vector<void (*)(const api::ClusterStatus&)> status_lines;  // features add to `covey status`
+  std::string config_file;  // --config
+  bool json = false;        // --json
+  // Features add to `covey status`.
+  std::vector<void (*)(const api::ClusterStatus&, std::vector<StatusFact>&)> status_facts;
 
   Result<Config> config() const;
   template <class Call>

@@ -30,15 +30,9 @@ void add_access_commands(Command root);
 void add_sso_commands(Command root);
 void add_policy_commands(Command user);
 
-std::string copies_text(uint64_t copies, uint64_t object_copies);  // "3 copies"
-void print_nodes(const std::vector<api::Node>& nodes);
 void print_network(const api::Network& network);
 void print_bucket(const api::Bucket& bucket);
 // The progress of a layout change and the nodes that it waits for, in one line.
 std::string change_progress(const api::LayoutChange& change);
-// The lines of `covey status` about coded objects and slow disks; each ends with a newline.
-std::string forms_text(const api::ClusterStatus& status);
-// A line for `covey status`. Empty: they are off, and would save little.
-std::string local_reads_text(const api::LocalReads& reads);
 
 }  // namespace covey

@@ -6,6 +6,7 @@
 #include "base/core/text.h"
 #include "box/service.h"
 #include "cli/commands.h"
+#include "cli/doctor_text.h"
 #include "cli/print.h"
 #include "doctor/box.h"
 #include "doctor/clients.h"
@@ -22,7 +23,7 @@ Findings examine_s3(const std::string& endpoint, const Config& config, WallTime 
   if (!made) {
     Notes("S3", findings)
         .bad("cannot create an access key: " + made.error().message,
-             "covey status says what is missing");
+             "check the cluster: covey status");
     return findings;
   }
   // The bucket and the key are removed even when somebody loses patience.
@@ -57,13 +58,17 @@ Findings examine_all(const Cli& cli, const std::string& endpoint) {
   const std::string file = find_config(cli.config_file);
   auto config = load_config(file);
   if (!config) {
-    const char* fix = config.is(ErrorCode::kDenied) ? "sudo covey doctor" : "edit it";
+    const char* fix =
+        config.is(ErrorCode::kDenied) ? "sudo covey doctor" : "correct the configuration file";
     settings.bad(config.error().message,
-                 config.is(ErrorCode::kNotFound) ? "covey init, or covey join TOKEN" : fix);
+                 config.is(ErrorCode::kNotFound)
+                     ? "create a cluster with `covey init`, or join one with `covey join TOKEN`"
+                     : fix);
     return findings;
   }
   if (config->warnings.empty()) settings.fine(file);
-  for (const SettingWarning& one : config->warnings) settings.warning(one.message, "edit it");
+  for (const SettingWarning& one : config->warnings)
+    settings.warning(one.message, "correct the configuration file");
   auto reply = ask_node(*config, api::kExamine);
   if (!reply) {
     Notes("node", findings).bad(reply.error().message, start_command(config->file));
@@ -79,17 +84,7 @@ Findings examine_all(const Cli& cli, const std::string& endpoint) {
   return findings;
 }
 
-void print_checkup(const api::DoctorReport& report) {
-  for (const api::Finding& one : report.findings) {
-    fmt::print("{:<8} {:<22} {}{}{}\n", one.verdict == "bad" ? "BAD" : one.verdict, one.check,
-               one.node, one.node.empty() ? "" : ": ", one.what);
-    if (!one.mend.empty()) fmt::print("         -> {}\n", one.mend);
-  }
-  fmt::print("\n{} checks: {} bad, {} warnings\n", report.findings.size(), report.bad,
-             report.warnings);
-}
-
-Exit run_doctor(const Cli& cli, const std::string& endpoint) {
+Exit run_doctor(const Cli& cli, const std::string& endpoint, bool verbose) {
   const Findings findings = examine_all(cli, endpoint);
   api::DoctorReport report{.findings = to_api(findings)};
   for (const Finding& one : findings) {
@@ -97,7 +92,10 @@ Exit run_doctor(const Cli& cli, const std::string& endpoint) {
     report.warnings += one.verdict == Finding::Verdict::kWarning;
   }
   report.fine = report.bad == 0;
-  cli.json ? print_json(report) : print_checkup(report);
+  if (cli.json)
+    print_json(report);
+  else
+    fmt::print("{}", doctor_text(report, verbose, Screen::of_standard_output()));
   return report.fine ? kExitOk : kExitFailed;
 }
 
@@ -105,10 +103,12 @@ Exit run_doctor(const Cli& cli, const std::string& endpoint) {
 
 void add_doctor_command(Command root) {
   auto& endpoint = root.arguments<std::string>();
+  bool& verbose = root.arguments<bool>();
   root.add("doctor", "check all nodes and S3 client access, and show how to fix each problem",
-           run_doctor, endpoint)
+           run_doctor, endpoint, verbose)
       .example("covey doctor --endpoint https://s3.example.net")
       .json()
+      .option("--verbose", verbose, "also list the checks that passed")
       .option("--endpoint", endpoint,
               "the S3 endpoint to check, such as a load balancer (default: this node)");
 }

@@ -6,6 +6,7 @@
 
 #include "base/core/nearest.h"
 #include "base/core/text.h"
+#include "cli/screen.h"
 #include "cli/terminal_text.h"
 #include "report/json.h"
 
@@ -23,20 +24,6 @@ constexpr std::string_view kSameWords[] = {"list ls",
                                            "enable on resume start"};
 
 using HelpRows = std::vector<std::pair<std::string, std::string>>;
-
-// The caller has written `indent` columns of the first line.
-std::string wrapped(std::string_view text, size_t indent, size_t columns) {
-  std::string out;
-  for (size_t used = indent; !text.empty();) {
-    const std::string_view word = take_item(text, ' ');
-    if (!out.empty() && used + 1 + word.size() > columns)
-      out += "\n" + std::string(indent, ' '), used = indent;
-    else if (!out.empty())
-      out += ' ', ++used;
-    out += word, used += word.size();
-  }
-  return out + "\n";
-}
 
 std::string help_section(const std::string& heading, const HelpRows& rows, size_t columns,
                          size_t indent = 0) {

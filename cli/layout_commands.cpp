@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "cli/commands.h"
+#include "cli/node_table.h"
 #include "cli/print.h"
 
 namespace covey {
@@ -85,7 +86,8 @@ Exit report_members(const Cli& cli, const api::LayoutPlan& plan) {
 
 Exit run_node_list(const Cli& cli) {
   TRY(const api::ClusterStatus status, cli.ask(api::kGetStatus));
-  cli.json ? print_json(status.nodes) : print_nodes(status.nodes);
+  cli.json ? print_json(status.nodes)
+           : fmt::print("{}", detailed_node_table(status.nodes, Screen::of_standard_output()));
   return kExitOk;
 }
 

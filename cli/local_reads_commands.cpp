@@ -1,5 +1,4 @@
 // local-reads: read leases for the cluster.
-#include "base/core/human.h"
 #include "cli/commands.h"
 #include "cli/print.h"
 
@@ -7,8 +6,8 @@ namespace covey {
 namespace {
 
 void print_local_reads(const api::LocalReads& reads) {
-  fmt::print("{}",
-             reads.on || reads.majority_ms > 0 ? local_reads_text(reads) : "local reads are off\n");
+  const std::string text = local_reads_text(reads);
+  fmt::print("{}\n", text.empty() ? "local reads are off" : text);
 }
 
 void print_switched_on(const api::LocalReads& /*reads*/) {
@@ -19,18 +18,6 @@ void print_switched_on(const api::LocalReads& /*reads*/) {
 }
 
 }  // namespace
-
-std::string local_reads_text(const api::LocalReads& reads) {
-  if (reads.on)
-    return fmt::format("local reads are on: this node served {} of {} without a quorum\n",
-                       reads.leased_reads,
-                       human_count(reads.leased_reads + reads.quorum_reads, "read"));
-  if (reads.majority_ms == 0) return {};
-  return fmt::format(
-      "local reads are off: each read on {} waits {} ms for a quorum. To avoid this delay, run: "
-      "covey local-reads on\n",
-      reads.farthest, reads.majority_ms);
-}
 
 void add_local_reads_commands(Command root) {
   Command group =

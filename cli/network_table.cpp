@@ -7,8 +7,8 @@ namespace {
 
 std::string path_text(const api::NodePair& pair) {
   if (pair.path == "relayed") return "relayed by " + pair.relay;
-  if (pair.path == "direct" && pair.a.way == "reverse") return "direct, " + pair.b.node + " dials";
-  if (pair.path == "direct" && pair.b.way == "reverse") return "direct, " + pair.a.node + " dials";
+  if (pair.path == "direct" && pair.a.way == "reverse") return "direct, opened by " + pair.b.node;
+  if (pair.path == "direct" && pair.b.way == "reverse") return "direct, opened by " + pair.a.node;
   return pair.path;
 }
 
@@ -30,8 +30,8 @@ std::string round_trip_text(const std::optional<uint64_t>& us) {
 }  // namespace
 
 void print_network(const api::Network& network) {
-  if (network.pairs.empty()) return fmt::print("this node knows no other one\n");
-  TextTable table({"SITES", "NODES", "PATH", "ROUND TRIP", "SPEED THERE / BACK", "LOSS",
+  if (network.pairs.empty()) return fmt::print("this node does not know any other nodes\n");
+  TextTable table({"SITES", "NODES", "PATH", "ROUND TRIP", "SPEED TO / FROM", "LOSS",
                    "TRAFFIC " + network.month});
   for (const api::NodePair& pair : network.pairs)
     table.add({pair.a.zone == pair.b.zone ? pair.a.zone : pair.a.zone + " - " + pair.b.zone,

@@ -50,7 +50,7 @@ bool confirmed() {
     fmt::print(stderr, "nothing was changed; add --yes to confirm\n");
     return false;
   }
-  fmt::print(stderr, "Go on? [y/N] ");
+  fmt::print(stderr, "Continue? [y/N] ");
   std::fflush(stderr);
   int answer = std::getchar();
   bool yes = answer == 'y' || answer == 'Y';

@@ -81,7 +81,7 @@ Result<std::string> admin_target(const api::Route& route, const Json& fields) {
 // The other sentences may name buckets, keys and folders of other users.
 std::string summary_for_everybody(const std::string& summary) {
   if (summary.starts_with("degraded:") &&
-      summary.find("; everything is served,") != summary.find(';'))
+      summary.find("; all data is available,") != summary.find(';'))
     return summary.substr(0, summary.find(';'));
   const bool general = summary.starts_with("healthy:") || summary.starts_with("degraded:");
   return general ? summary : summary.substr(0, summary.find(':'));

@@ -96,6 +96,11 @@ def running(request, made, covey=None):
         made.down()
 
 
+def unwrapped(text):
+    """`covey status` and `covey doctor` wrap their lines; this is their text with single spaces."""
+    return " ".join(text.split())
+
+
 def status_of(error):
     """The HTTP status of a ClientError."""
     return error.response["ResponseMetadata"]["HTTPStatusCode"]

@@ -6,7 +6,7 @@ from local import served, status_of, wait_until
 
 def test_an_outage_names_buckets_that_were_just_created(new_cluster):
     cluster = new_cluster("fresh-buckets", nodes=5, zones=3).up()
-    wait_until("any zone may fail", lambda c=cluster: "any one of 3 zones may fail" in c.covey(1, "status").stdout)
+    wait_until("any zone may fail", lambda c=cluster: "tolerates the loss of any one of 3 zones" in c.covey(1, "status").stdout)
     # Node 4 shares its partitions with node 5 or with node 2, depending on their random ids.
     for second in (5, 2):
         cluster.heal()
@@ -32,4 +32,4 @@ def test_two_sites_of_two_nodes_get_a_warning(new_cluster):
     cluster = new_cluster("two-sites", nodes=4, zones=2).up()
     warning = wait_until("status warns", lambda c=cluster: c.problems(1).get("zone-needed"))
     assert warning["severity"] == "warning" and "--arbiter" in warning["next"][0]
-    assert "none of 2 zones may fail" in cluster.covey(1, "status").stdout
+    assert "every zone must stay online" in cluster.covey(1, "status").stdout

@@ -76,9 +76,10 @@ Exit run_import_check(const Cli& cli, const api::ImportCheckRequest& request) {
   return check.exit_code();
 }
 
-void print_import_line(const api::ClusterStatus& status) {
+void add_import_fact(const api::ClusterStatus& status, std::vector<StatusFact>& facts) {
   if (status.import)
-    fmt::print("import from {}: {}\n", status.import->address, import_text(*status.import));
+    facts.push_back(
+        {"Import", "from " + status.import->address + ": " + import_text(*status.import)});
 }
 
 }  // namespace
@@ -90,7 +91,7 @@ Result<api::ImportState> ask_import(const Cli& cli) {
 }
 
 void add_import_status(Command group) {
-  group.cli().status_lines.push_back(print_import_line);
+  group.cli().status_facts.push_back(add_import_fact);
   bool& wait = group.arguments<bool>();
   group.add("status", "show the progress of the import and the next step", run_import_status, wait)
       .example("covey import status --wait")

@@ -38,6 +38,8 @@ bool Sizes::exact(const BucketState& bucket) const {
 
 Duration SizeBook::every() const { return std::max<Duration>(kEvery, kShareOfTime * took_); }
 
+bool SizeBook::is_cheap_to_renew() const { return clock_.now() - tried_ > kShareOfTime * took_; }
+
 bool SizeBook::outdated() const {
   return ended_ == 0 || clock_.now() - tried_ > kOutdated * every();
 }

@@ -55,6 +55,8 @@ class SizeBook {
   void need() { needed_until_ = clock_.after(kNeededFor); }
   // It is older than that, and was not tried since.
   bool outdated() const;
+  // Whether another look now would stay within the share of time that looks may take.
+  bool is_cheap_to_renew() const;
   // Whether a look asks distant sites. It is then made seldom unless it is needed. May be empty.
   std::function<bool()> asks_distant;
   Job job();
