@@ -17,6 +17,7 @@ struct Screen {
   bool is_terminal = false;
   bool has_colours = false;
 
+  // COLUMNS overrides the width, so that a script can get each message on one line.
   // Colours need a terminal, and are turned off by NO_COLOR and by TERM=dumb.
   static Screen of_standard_output();
 

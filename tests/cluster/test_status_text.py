@@ -37,7 +37,7 @@ def status_with(cluster, *patterns):
 
 def on_terminal(cluster, *args, **variables):
     ours, theirs = pty.openpty()
-    env = {name: value for name, value in os.environ.items() if name != "NO_COLOR"} | {"TERM": "xterm"} | variables
+    env = {name: value for name, value in os.environ.items() if name not in ("NO_COLOR", "COLUMNS")} | {"TERM": "xterm"} | variables
     subprocess.run([BINARY, "--config", os.path.join(cluster.dir, "node1", "covey.toml"), *args], stdout=theirs, env=env, timeout=60, check=False)
     text = os.read(ours, 65536).decode()
     os.close(ours)
@@ -57,6 +57,8 @@ def test_one_node(new_cluster):
 
     assert on_terminal(cluster, "status").startswith("\033[32mhealthy\033[0m: 1 node")
     assert on_terminal(cluster, "status", NO_COLOR="1").startswith("healthy: 1 node")
+    assert "no objects can be read, even from an intact data disk" in on_terminal(cluster, "status", COLUMNS="1000")
+    assert "1 copy; add two nodes to survive a failure:\r\n" in on_terminal(cluster, "status", COLUMNS="60")
 
 
 def test_three_healthy_nodes(new_cluster):
