@@ -96,7 +96,7 @@ def test_a_certificate_that_does_not_fit_is_refused(cluster, servers, name, kind
     assert server.read(name) == []
 
 
-@pytest.mark.parametrize(("kind", "words"), [("kafka", "Unknown topic"), ("nats", "no JetStream stream"), ("amqp", "no queue takes")])
+@pytest.mark.parametrize(("kind", "words"), [("kafka", "Unknown topic"), ("nats", "no JetStream stream"), ("amqp", "no queue matches")])
 def test_an_event_that_nothing_would_keep_is_not_confirmed(cluster, servers, name, kind, words):
     add_target(cluster, servers[kind], name, "--timeout", "3s")
     wait_until("the test names what is missing", lambda: words in complaint(cluster, name))
@@ -233,9 +233,9 @@ def answering(*parts, then=b"", pause=0.0):
 
 @pytest.mark.parametrize(("script", "words"), [
     pytest.param(lambda *_: 302, "redirect", id="redirect"),
-    pytest.param(answering(b"SSH-2.0\r\n"), "not HTTP", id="other protocol"),
+    pytest.param(answering(b"SSH-2.0\r\n"), "not valid HTTP", id="other protocol"),
     pytest.param(answering(), "closed the connection", id="no answer"),
-    pytest.param(answering(b"HTTP/1.1 200 OK\r\nA: ", then=b"a", pause=0.1), "no answer within", id="dripping"),
+    pytest.param(answering(b"HTTP/1.1 200 OK\r\nA: ", then=b"a", pause=0.1), "no response within", id="dripping"),
     pytest.param(answering(b"HTTP/1.1 200 OK\r\n", then=b"A: b\r\n" * 1000), "too long", id="endless headers"),
     pytest.param(answering(b"HTTP/1.1 200 OK\r\nContent-Length: 999999999999\r\n\r\n", then=b"a" * 1000), "", id="endless body"),
     pytest.param(answering(b"HTTP/1.1 100 Continue\r\n\r\n", b"HTTP/1.1 204 No Content\r\n\r\n"), "", id="two answers"),

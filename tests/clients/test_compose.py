@@ -113,7 +113,7 @@ def test_the_first_node_may_lose_its_volume(twice, tmp_path):
     image = covey_image()
     image.programs["real-mc"] = of_minio("mc")
     alias = f"real-mc alias set s3 http://localhost:3900 covey {SECRET}"
-    healthy = "covey --config /data status | grep 'any one of 3'"
+    healthy = "covey --config /data status | grep '3 nodes, tolerates 1 failure'"
     _, compose = next(twice(f"{TREE}/deploy/compose/three.yml", {"covey": image}, COVEY_SECRET_KEY=SECRET))
     compose.until_it_works("node1", "sh", "-ec", f"{healthy}; {alias}; echo kept | real-mc pipe s3/first/k")
     compose.send("node1", signal.SIGKILL)
@@ -121,4 +121,4 @@ def test_the_first_node_may_lose_its_volume(twice, tmp_path):
     shutil.rmtree(tmp_path / "volumes/data1")
     compose.start("node1")
     compose.until_it_works("node1", "sh", "-ec", f"{healthy}; {alias}; real-mc cat s3/first/k | grep -x kept")
-    assert "founded" not in (tmp_path / "node1.log").read_text()
+    assert "created cluster" not in (tmp_path / "node1.log").read_text()

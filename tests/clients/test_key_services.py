@@ -7,7 +7,7 @@ import time
 import botocore.exceptions
 import pytest
 
-from local import wait_until
+from local import unwrapped, wait_until
 from process import OwnNode, set_lines
 from rig import TOOL_TIMEOUT_S, TREE, run, tool
 
@@ -62,7 +62,7 @@ def is_read(s3):
 
 
 def problems(node):
-    return node.covey("status").stdout
+    return unwrapped(node.covey("status").stdout)
 
 
 def test_vault(node, home):
@@ -129,4 +129,4 @@ keystore: {{fs: {{path: ./keys}}}}
         assert unknown.returncode != 0 and "not authorized" in unknown.stderr
         server.kill()
         wait_until("the key is closed", lambda: not is_read(s3))
-        wait_until("it is told", lambda: "does not answer" in problems(node))
+        wait_until("it is told", lambda: "is not responding" in problems(node))

@@ -14,7 +14,7 @@ import botocore.exceptions
 import pytest
 import requests
 from browsing import User, allow, policy, signed
-from local import TREE, wait_until
+from local import TREE, unwrapped, wait_until
 from process import OwnNode, set_lines
 
 # The manual's table, so that it cannot differ from the program.
@@ -179,7 +179,7 @@ def test_a_taken_port_stops_only_the_console_and_it_can_be_off(tmp_path):
     with OwnNode(tmp_path) as node:
         set_lines(node.config, console_listen=node.listen("console"))
         with socket.create_server(("127.0.0.1", node.port("console"))):
-            assert "has no console: cannot listen" in node.start().covey("status").stdout
+            assert "cannot serve the console: cannot listen" in unwrapped(node.start().covey("status").stdout)
         assert node.stop() == 0
         assert node.start().get("/", "console")[0] == 200
         assert node.stop() == 0

@@ -65,7 +65,7 @@ def test_the_pages_follow_as_one_box_after_the_other_dies(cluster, tab, bucket):
     tab.check_looks("home-away")
     cluster.kill(2)
     tab.shows("No data has been deleted. Start node2 and node3")
-    tab.shows("Start the nodes that do not answer")
+    tab.shows("Start the nodes that are not responding")
     expect(tab.main).not_to_contain_text("seeds")
     tab.check_looks("home-cut")
     tab.open("files", bucket=bucket.name)
@@ -99,7 +99,7 @@ def test_a_box_joins_by_the_qr_code_and_leaves_and_another_is_replaced(cluster, 
         tab.click("Remove from cluster")
         tab.shows("It holds no data that the cluster needs")
         tab.click("Home")
-        expect(tab.section("Notices")).to_contain_text("attic is no member")
+        expect(tab.section("Notices")).to_contain_text("attic is not a member")
         tab.click("Can I unplug it?")
         tab.shows("Yes. attic can be unplugged")
     assert [node["name"] for node in cluster.status(1)["nodes"] if node["member"]] == ["node1", "node2", "node3"]

@@ -37,7 +37,7 @@ def test_only_those_with_the_actions_see_and_start_an_import(cluster, new_tab):
 def test_secrets_that_cannot_be_opened_are_refused(carol):
     for sealed in ("no hex", "00" * 16, "00" * 21, "00" * 48):
         answer = carol.api("survey-import", key="key", secrets=sealed)
-        assert (answer.status_code, answer.json()["message"]) == (400, "the sealed secrets cannot be opened; try again")
+        assert (answer.status_code, answer.json()["message"]) == (400, "cannot decrypt the secrets in the request; try again")
 
 
 def test_an_administrator_moves_in(cluster, old, tab, new_tab):
@@ -63,11 +63,12 @@ def test_an_administrator_moves_in(cluster, old, tab, new_tab):
     tab.shows("to be copied.")
     early = new_tab().sign_in(owner.key)
     early.open("files", bucket="photos", file="<b>0</b>")
-    expect(early.page.get_by_role("alert")).to_have_text(["The bucket photos is closed for an import. Use the old store until `covey import switch`."] * 3)
+    expect(early.page.get_by_role("alert")).to_have_text(
+        ["The bucket photos is closed while it is being imported. Use the source store until `covey import switch` has been run."] * 3)
     with early.page.expect_file_chooser() as chooser:
         early.click("Upload")
     chooser.value.set_files({"name": "early", "mimeType": "text/plain", "buffer": b"early"})
-    expect(early.main.locator("li.upload")).to_contain_text("is closed for an import")
+    expect(early.main.locator("li.upload")).to_contain_text("is closed while it is being imported")
     early.click("Pause", "Cancel", within=early.main.locator("li.upload"))
     tab.click("Pause")
     tab.shows("Paused.")
@@ -80,7 +81,7 @@ def test_an_administrator_moves_in(cluster, old, tab, new_tab):
     expect(tab.control("Finish the import")).to_be_disabled()
     tab.check_looks("import")
     home = new_tab().sign_in(User(cluster, policy(allow("covey:GetStatus"))).key)
-    expect(home.main.locator("h1")).to_contain_text("of objects are only in the old store")
+    expect(home.main.locator("h1")).to_contain_text("of object data exists only in the source store")
     home.shows("Do not shut down the source store")
 
     watcher = new_tab(locale="de-DE").sign_in(User(cluster, policy(allow("covey:GetImport"))).key)
@@ -106,7 +107,7 @@ def test_an_administrator_moves_in(cluster, old, tab, new_tab):
     expect(tab.section("Check")).to_contain_text("photos/<i>late</i>")
     tab.check_looks("import-check")
     tab.click("Finish the import", "Finish and disable rollback")
-    expect(tab.section("Finish")).to_contain_text("the old store may have data that is not here. photos/<i>late</i>")
+    expect(tab.section("Finish")).to_contain_text("the source store may contain data that is missing from this cluster (photos/<i>late</i>")
     late, = photos.call("list_object_versions", Prefix="<i>")["Versions"]
     photos.call("delete_object", Key=late["Key"], VersionId=late["VersionId"])
     tab.click("Finish the import", "Finish and disable rollback")

@@ -27,7 +27,7 @@ def test_they_are_invited_and_shown(tab, tmp_path):
         tiny.start()
         tab.click("Can I unplug it?", within=tab.row("tiny"))
         tab.click("Add to cluster")
-        tab.shows("objects are kept in 2 copies, not in 3")
+        tab.shows("objects would have 2 copies instead of 3")
         tab.click("Move data to this node")
         expect(tab.row("tiny").first).to_contain_text("arbiter", timeout=120_000)
         tab.shows("It is an arbiter. While a data node is down, it can store")

@@ -42,7 +42,7 @@ def test_a_user_without_rights_is_told_what_is_lacking(new_tab, cluster, carol, 
     bucket.put("plan.txt", b"confidential")
     user = User(cluster, policy(allow("s3:ListBucket", resource=f"arn:aws:s3:::{bucket.name}")))
     tab = new_tab().sign_in(user.key)
-    tab.shows("any one of 3 nodes may fail")
+    tab.shows("3 nodes, tolerates 1 failure")
     expect(tab.main).not_to_contain_text("node2")
     for page, text in [("Users", "covey:ListUsers"), ("Nodes", "covey:GetStatus"), ("Buckets", "You do not have permission to list buckets")]:
         tab.click(page)
@@ -115,7 +115,7 @@ def test_a_first_box_with_tls_in_another_region(new_tab, tmp_path):
         tab.click("Create")
         tab.shows("first is empty")
         tab.check_looks("files-empty")
-        assert "keeps versions" in node.covey("bucket", "show", "first").stdout
+        assert "versioning is enabled" in node.covey("bucket", "show", "first").stdout
         tab.click("Users", "me", "New key")
         tab.shows("Copy the secret now")
         expect(tab.main).not_to_contain_text("not encrypted")

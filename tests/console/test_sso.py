@@ -82,19 +82,19 @@ def test_members_get_the_policies_of_their_group(cluster, carol, visit):
 
 def test_a_user_outside_the_groups_is_refused(cluster, visit):
     tab = sign_in(visit(), "guests.eve")
-    tab.shows("is in no group that may use this cluster")
+    tab.shows("is not in any group that has access to this cluster")
     assert tab.page.evaluate("sessionStorage.length") == 0
-    assert 'refused guests.eve: the claim `groups` has ["everybody","guests"]' in cluster.log(1)
+    assert 'denied for guests.eve: claim `groups` contains ["everybody","guests"]' in cluster.log(1)
     sso(cluster, "set", "--claim", "roles")
-    sign_in(visit(), "admins.ada").shows("names no group")
-    assert '"realm_access.roles"' in cluster.log(1).partition("the claim `roles` is missing")[2]
+    sign_in(visit(), "admins.ada").shows("returned no groups")
+    assert '"realm_access.roles"' in cluster.log(1).partition("claim `roles` is missing")[2]
 
 
 @pytest.mark.parametrize(("algorithm", "claim"), [("PS256", "realm_access.roles"), ("EdDSA", "urn:zitadel:iam:org:project:roles")])
 def test_nested_claims_and_other_signatures(cluster, visit, algorithm, claim):
     sso(cluster, "set", "--client-id", algorithm, "--no-secret", "--claim", claim)
     sign_in(visit(), "admins.ada").shows("sso/admins.ada on node1")
-    sign_in(visit(), "guests.eve").shows("is in no group")
+    sign_in(visit(), "guests.eve").shows("is not in any group")
 
 
 def test_a_slow_provider_is_waited_for(visit):

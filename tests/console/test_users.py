@@ -24,7 +24,7 @@ def test_why_may_alice_not_write_there(cluster, carol, new_tab):
     tab.shows("0 failed, 3 denied")
     tab.check_looks("home")
     tab.click("Explain")
-    tab.shows("A policy of the user denies it: rules, statement 2 (NoChanges)")
+    tab.shows("Explicit deny in a user policy: rules, statement 2 (NoChanges)")
     tab.shows('"Resource": "arn:aws:s3:::photos/2026/*"')
     tab.check_looks("users")
     tab = new_tab().sign_in(carol.key)

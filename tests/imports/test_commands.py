@@ -11,7 +11,7 @@ import types
 import pytest
 from importer import Importer
 
-from local import SETTLES_WITHIN_S, wait_until
+from local import SETTLES_WITHIN_S, unwrapped, wait_until
 from process import BINARY, OwnNode
 from release import built, named
 from saved import FORMS
@@ -55,31 +55,31 @@ def test_a_move_at_a_terminal(single, minio):
     alice = minio.user("alice", "readwrite")
     with at_terminal(single, "minio", minio.url, "--key", minio.key["access_key"]) as typist:
         typist.answer("secret key: ", minio.key["secret_key"])
-        typist.answer("Go on? [y/N]", "y")
-        typist.read_until("The import has begun")
+        typist.answer("Continue? [y/N]", "y")
+        typist.read_until("Import started")
         assert "1 user, 0 service accounts" in typist.seen
         assert minio.key["secret_key"] not in typist.seen
     assert "Next: covey import switch" in single.imports("status", "--wait")
 
     with at_terminal(single, "switch") as typist:
-        typist.read_until("Press Enter")
+        typist.read_until("press Enter")
         assert single.progress()["wish"] == "prepare"
         typist.process.send_signal(signal.SIGINT)
-        typist.read_until("The switch has not happened")
+        typist.read_until("The switch did not take place")
         assert typist.process.wait() == 1
     assert single.progress()["wish"] == "copy"
     with at_terminal(single, "switch") as typist:
-        typist.answer("Press Enter", "")
-        typist.read_until("The buckets are open")
+        typist.answer("press Enter", "")
+        typist.read_until("The buckets are now open")
     assert single.s3_of(alice).get_object(Bucket=bucket, Key="cat")["Body"].read() == bytes(100_000)
 
-    assert "all bodies are here" in single.imports("status", "--wait")
+    assert "all data has been copied" in single.imports("status", "--wait")
     wait_until("the metrics tell", lambda: single.metrics(1).get('import_phase{phase="open"}'))
     assert single.metrics(1)["import_bytes"] == 100_000
     with at_terminal(single, "finish") as typist:
-        typist.answer("Go on? [y/N]", "y")
-        assert "Only names, sizes and ETags are compared now" in typist.seen
-        typist.read_until("The import is finished after a comparison of names, sizes and ETags")
+        typist.answer("Continue? [y/N]", "y")
+        assert "Only keys, sizes and ETags will be compared" in typist.seen
+        typist.read_until("Import finished after comparing keys, sizes and ETags")
     assert single.metrics(1)["import_running"] == 0
 
 
@@ -102,7 +102,7 @@ def test_the_secret_may_be_saved_in_any_way(single, minio):
     single.begin(minio, kind="s3")
     done = single.try_import("set", "--key", minio.key["access_key"], stdin=f" {minio.key['secret_key']} \n")
     assert done.returncode == 0, done.stderr
-    assert "nothing differs" in single.imports("status", "--wait") + single.imports("check")
+    assert "no differences" in single.imports("status", "--wait") + single.imports("check")
 
 
 @pytest.mark.parametrize("release", [None, pytest.param("0a131fa", marks=pytest.mark.long)])
@@ -116,7 +116,7 @@ def test_a_password_may_begin_with_a_blank(single, tmp_path, release):
             done = survey_with(single, old, secret.encode(), program, stdin)
             assert done.returncode == 0, done.stderr
         single.s3.create_bucket(Bucket="files")
-        assert b"exists here" in survey_with(single, old, " pass wörd".encode(), program).stderr
+        assert b"already exists in this cluster" in survey_with(single, old, " pass wörd".encode(), program).stderr
 
 
 @pytest.fixture
@@ -134,10 +134,10 @@ def test_too_little_room_and_an_old_store_that_is_down_are_problems(small, minio
     for n in range(5):
         minio.s3.put_object(Bucket=bucket, Key=str(n), Body=bytes(32 << 20))
     assert not json.loads(small.begin(minio, "--dry-run", "--json"))["fits"]
-    assert "! This does not fit" in small.begin(minio, "--bandwidth", "64kbit")
+    assert "! Not enough free space" in small.begin(minio, "--bandwidth", "64kbit")
     wait_until("there is too little room", lambda: "import-no-room" in kinds(small))
     small.switch()
-    assert "it is too early" in small.refusal_of("finish")
+    assert "cannot finish the import yet" in small.refusal_of("finish")
     small.imports("pause")
     assert "Next: covey import resume" in small.refusal_of("status", "--wait")
     minio.kill()
@@ -145,4 +145,4 @@ def test_too_little_room_and_an_old_store_that_is_down_are_problems(small, minio
     small.imports("resume")
     wait_until("the import fails", lambda: "import-failing" in kinds(small), seconds=60 + SETTLES_WITHIN_S)
     assert small.metrics(1)["import_failing_seconds"] > 60
-    assert "it does not go on" in small.covey(1, "status").stdout
+    assert "; stalled: " in unwrapped(small.covey(1, "status").stdout)

@@ -67,7 +67,7 @@ def test_every_version_comes(single, old, kind):
     assert single.wait_for_names()["some_failed"] == []
     single.switch()
     single.wait_for_bodies()
-    assert f"{sum(map(len, written.values()))} compared, nothing differs" in single.imports("check")
+    assert f"{sum(map(len, written.values()))} compared, no differences" in single.imports("check")
     single.finish()
     old.kill()
     for bucket, record in written.items():
@@ -89,8 +89,8 @@ def test_the_count_of_ceph_shows_an_object_that_no_listing_has(single):
         single.switch()
         single.wait_for_bodies()
         [difference] = json.loads(single.try_import("check", "--json").stdout)["differences"]
-        assert "counts 3 versions in this bucket, but lists only 2" in difference["what"]
-        assert "counts 3 versions" in single.refusal_of("finish", "--yes")
+        assert "reports 3 versions in this bucket but lists only 2" in difference["what"]
+        assert "reports 3 versions" in single.refusal_of("finish", "--yes")
 
         [held] = ceph.s3.list_object_versions(Bucket=bucket, Prefix="held")["Versions"]
         ceph.s3.delete_object(Bucket=bucket, Key="held", VersionId=held["VersionId"])

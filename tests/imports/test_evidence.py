@@ -41,13 +41,13 @@ def test_an_object_that_one_listing_holds_back_stops_check_and_finish(single, mi
     single.switch()
     assert keys_here(single, minio, bucket) == ["a", "z"]
     said = single.refusal_of("check")
-    assert f"{bucket}/held: it is missing here" in said and "1 difference" in said and "nothing differs" not in said
+    assert f"{bucket}/held: missing from this cluster" in said and "1 difference" in said and "no differences" not in said
     said = single.refusal_of("finish", "--yes")
-    assert f"{bucket}/held" in said and "Copy such objects" in said and "--force" in said
+    assert f"{bucket}/held" in said and "Copy those objects" in said and "--force" in said
 
     proxy.answer = Request.forward
     copy_here(single, minio, bucket, "held")
-    assert "nothing differs" in single.imports("check")
+    assert "no differences" in single.imports("check")
     single.finish()
 
 
@@ -60,7 +60,7 @@ def test_finish_tells_what_clients_have_deleted_from_what_never_came(single, min
     single.switch()
     proxy.answer = Request.forward
     single.s3_of(minio.key).delete_object(Bucket=bucket, Key="deleted")
-    assert "it is missing here" in single.refusal_of("finish", "--yes")
+    assert ": missing from this cluster" in single.refusal_of("finish", "--yes")
     minio.s3.delete_object(Bucket=bucket, Key="held")
     single.finish()
     assert keys_here(single, minio, bucket) == ["kept"]
@@ -74,7 +74,7 @@ def test_check_says_what_was_a_sample_and_all_finds_each_difference(single, mini
     single.switch()
     single.wait_for_bodies()
     said = single.imports("check")
-    assert re.search(r"legal holds +a sample of 16 versions\n.*body +a sample of 16 versions\n`covey import check --all`", said), said
+    assert re.search(r"legal holds +a sample of 16 versions\n.*of data +a sample of 16 versions\nRun `covey import check --all`", said), said
     sample = json.loads(single.imports("check", "--json"))
     assert [sample[name] for name in ("compared", "details", "bodies", "unsampled")] == [51, 16, 16, 34]
     said = single.imports("check", "--all")
@@ -89,7 +89,7 @@ def test_check_says_what_was_a_sample_and_all_finds_each_difference(single, mini
     found = json.loads(done.stdout)
     assert (done.returncode, found["details"], found["unsampled"]) == (1, 49, 0)
     assert sorted(one["key"] for one in found["differences"]) == ["k11", "k22", "k33"]
-    assert "after a comparison of names, sizes and ETags" in single.imports("finish", "--yes")
+    assert "after comparing keys, sizes and ETags" in single.imports("finish", "--yes")
 
 
 @pytest.mark.long
@@ -100,7 +100,7 @@ def test_without_the_old_store_only_force_finishes(single, minio):
     single.switch()
     single.wait_for_bodies()
     minio.kill()
-    assert "With --force nothing is compared" in single.refusal_of("finish", "--yes")
+    assert "use --force to skip the comparison" in single.refusal_of("finish", "--yes")
     assert "finished without a comparison" in single.imports("finish", "--yes", "--force")
     assert keys_here(single, minio, bucket) == ["k"]
 
@@ -127,7 +127,7 @@ def test_the_survey_names_hidden_objects_and_the_manual_finds_them(single, minio
 @pytest.mark.long
 def test_the_count_of_minio_shows_hidden_objects(single, minio):
     def survey_has_both():
-        return len(re.findall(r"MinIO counts (3 keys, but lists only 2|2 keys, but lists only 1)", single.begin(minio, "--dry-run"))) == 2
+        return len(re.findall(r"MinIO reports (3 keys but lists only 2|2 keys but lists only 1)", single.begin(minio, "--dry-run"))) == 2
 
     plain, versioned = fill_hidden(minio)
     wait_until("MinIO has counted", survey_has_both, seconds=10 * SETTLES_WITHIN_S, pause=5)
@@ -135,7 +135,7 @@ def test_the_count_of_minio_shows_hidden_objects(single, minio):
     single.switch()
     single.wait_for_bodies()
     differences = json.loads(single.try_import("check", "--json").stdout)["differences"]
-    assert sorted(one["bucket"] for one in differences if "the old store counts" in one["what"]) == sorted([plain, versioned])
+    assert sorted(one["bucket"] for one in differences if "the source store reports" in one["what"]) == sorted([plain, versioned])
     assert "Hidden objects" in single.refusal_of("finish", "--yes")
 
     copy_here(single, minio, plain, "report/page1")
@@ -155,7 +155,7 @@ def test_a_key_that_minio_begins_to_hide_stays(single, minio, versions):
     minio.s3.delete_object(Bucket=bucket, Key="report/deleted", VersionId=listed(minio.s3, bucket)[0].id)
     put(minio.s3, bucket, "report")
     if versions:
-        assert "did not come" in single.refusal_of("switch", "--yes")
+        assert "failed to import" in single.refusal_of("switch", "--yes")
         [failed] = single.progress()["some_failed"]
         assert failed["key"] == "report/page1" and "Hidden objects" in failed["error"]
     single.switch("--force")

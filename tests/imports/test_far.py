@@ -99,7 +99,7 @@ def test_without_the_old_store_only_far_bodies_fail(single, minio, line, away):
     assert (body_of(s3, Bucket=bucket, Key="read"), body_of(s3, Bucket=bucket, Key="tiny")) == (body, body[:100])
     s3.put_object(Bucket=bucket, Key="new", Body=body)
     assert [version.key for version in listed(s3, bucket)] == ["far", "new", "read", "tiny"]
-    assert "bod" in single.refusal_of("finish", "--yes")
+    assert "has not been copied" in single.refusal_of("finish", "--yes")
 
     minio.start() if away == "killed" else minio.go_on()
     assert body_of(s3, Bucket=bucket, Key="far") == body

@@ -114,7 +114,7 @@ def test_it_names_what_it_skips(single, folder):
     os.mkfifo(folder / "pipe")
     done = copy(single, folder, "--prefix", "in", "--owner", owner(single))
     assert {one["path"]: one["why"] for one in done["some_skipped"]} == {
-        "link": "a symbolic link", "loop": "a symbolic link", "pipe": "a device, a pipe or a socket"}
+        "link": "symbolic link", "loop": "symbolic link", "pipe": "not a regular file (device, pipe or socket)"}
 
     write(folder, {os.fsdecode(b"caf\xe9"): b"", "/".join(["x" * 250] * 5): b"", "closed": b"", "locked/file": b""})
     for name in ("closed", "locked"):
@@ -122,8 +122,8 @@ def test_it_names_what_it_skips(single, folder):
     powerless = ["setpriv", "--bounding-set=-dac_override,-dac_read_search"] if os.geteuid() == 0 else []
     done = subprocess.run([*powerless, *command(single, folder, "--prefix", "in/")], text=True, capture_output=True)
     (folder / "locked").chmod(0o700)
-    assert (done.returncode, done.stdout) == (1, "files: 0 files with 0 B sent, 1 there already, 7 skipped\n"), done.stderr
-    for said in ("caf?: the name is not UTF-8", "x: the key would have more than 1024 bytes", "closed: cannot be read: Permission denied",
+    assert (done.returncode, done.stdout) == (1, "files: 0 files sent (0 B), 1 already present, 7 skipped\n"), done.stderr
+    for said in ("caf?: the name is not valid UTF-8", "x: the key would be longer than 1024 bytes", "closed: cannot be read: Permission denied",
                  "locked/: cannot be read: Permission denied", "run the same command again"):
         assert said in done.stderr
     assert contents(single.s3) == {"in/good": b"good"}
@@ -217,14 +217,15 @@ def test_a_bucket_may_encrypt_with_a_key_of_its_own(single, folder):
 
 def test_mistakes_change_nothing(single, folder):
     assert single.covey(1, "key", "create", "--name", "bob").returncode == 0
-    for arguments, said in (([f"{folder}/missing"], "No such file"), ([f"{single.dir}/node1/meta"], "a folder of this node itself"),
+    for arguments, said in (([f"{folder}/missing"], "No such file"), ([f"{single.dir}/node1/meta"], "one of this node's own directories"),
                             ([folder], "--owner USER"), ([folder, "--owner", "bop"], "did you mean bob"),
-                            ([folder, "--prefix", "../up"], "--prefix takes"), ([folder, "--bandwidth", "20"], "--bandwidth takes")):
+                            ([folder, "--prefix", "../up"], "invalid value for --prefix"),
+                            ([folder, "--bandwidth", "20"], "invalid value for --bandwidth")):
         assert said in single.refusal_of("folder", *map(str, arguments), "--bucket", "files")
-    assert "a bucket's name has" in single.refusal_of("folder", str(folder), "--bucket", "files/2019")
+    assert "--bucket: expected 3 to 63 characters" in single.refusal_of("folder", str(folder), "--bucket", "files/2019")
     assert json.loads(single.covey(1, "bucket", "list", "--json").stdout) == []
     assert copy(single, folder, "--owner", "bob")["owner"] == "bob"
-    assert "belongs to bob" in single.refusal_of("folder", str(folder), "--bucket", "files", "--owner", owner(single))
+    assert "is owned by bob" in single.refusal_of("folder", str(folder), "--bucket", "files", "--owner", owner(single))
 
 
 def test_it_reaches_a_node_whose_certificate_has_another_name(folder, tmp_path):
@@ -237,7 +238,7 @@ def test_it_reaches_a_node_whose_certificate_has_another_name(folder, tmp_path):
         node.start().new_key("owner")
         done = subprocess.run([BINARY, "--config", node.config, "import", "folder", folder, "--bucket", "files"], text=True,
                               capture_output=True)
-        assert done.stdout == "made the bucket files of owner\nfiles: 1 file with 4 B sent, 0 there already, 0 skipped\n", done.stderr
+        assert done.stdout == "created bucket files, owned by owner\nfiles: 1 file sent (4 B), 0 already present, 0 skipped\n", done.stderr
 
 
 @pytest.mark.parametrize("new_name", ["node", "moved"])

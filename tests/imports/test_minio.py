@@ -107,8 +107,8 @@ def test_the_survey_counts_and_writes_nothing(single, minio):
         return done.stderr
 
     assert "secret key" in refusal(key=minio.key | {"secret_key": "another-secret"})
-    assert "no bucket missing" in refusal("--bucket", "missing")
+    assert "bucket missing does not exist" in refusal("--bucket", "missing")
     minio.hang()
-    assert "does not answer" in refusal()
+    assert "source store is not responding" in refusal()
     minio.kill()
-    assert "no connection" in refusal()
+    assert "cannot connect to" in refusal()

@@ -37,7 +37,7 @@ def test_applications_go_on_and_everything_is_the_same(cluster, old, record_prop
 
     with Applications(old, lambda bucket: old.key, kinds=(Logger, Cache, Uploader, *[Editor] * has_versions)) as applications:
         applications.write_more()
-        assert "does not tell its changes" in cluster.begin(old, "--fast")
+        assert "does not provide change events" in cluster.begin(old, "--fast")
         assert cluster.wait_for_names()["some_failed"] == []
         record_property("pause_s", round(pause := applications.switch(cluster), 1))
         print(f"writes paused for {pause:.1f} s")

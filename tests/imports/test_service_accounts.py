@@ -130,7 +130,7 @@ def test_no_key_comes_while_minio_does_not_tell_its_expiry(single, older, fault)
     with Proxy(older) as proxy:
         proxy.answer = answer
         done = single.try_begin(proxy)
-    assert done.returncode != 0 and f"when the service account {key['access_key']} expires" in done.stderr and "--no-users" in done.stderr
+    assert done.returncode != 0 and f"expiration time of service account {key['access_key']}" in done.stderr and "--no-users" in done.stderr
     assert accepted(single, {"key": key}) == set() and single.progress() == {"phase": "none"}
 
 

@@ -93,7 +93,7 @@ def test_the_settings_of_a_store_like_aws_come(single, like_aws):
     s3.put_bucket_lifecycle_configuration(Bucket=bucket, LifecycleConfiguration={"Rules": [rule]})
 
     said = " ".join(single.begin(like_aws, "--fast", "--no-way-back").split())
-    for words in ("website", "ACL", "users of the old store", "public access block"):
+    for words in ("website", "ACL", "users of the source store", "public access block"):
         assert words in said
     single.switch()
     here = single.s3_of(like_aws.key)

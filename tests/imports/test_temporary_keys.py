@@ -77,8 +77,8 @@ def test_the_token_in_the_environment_counts_only_for_its_key(single, minio, key
 def test_a_temporary_key_never_becomes_a_key_here(single, minio, key):
     token = ("--session-token-file", minio.write("token", key["token"]))
     for options, advice in ((token, "MINIO_ROOT_USER"), ((*token, "--no-users"), "--owner"), (("--no-users",), "session token"),
-                            ((*token, "--session-token-stdin"), "not both"),
-                            (("--session-token-file", minio.write("words", "export X=1")), "one word")):
+                            ((*token, "--session-token-stdin"), "cannot be used together"),
+                            (("--session-token-file", minio.write("words", "export X=1")), "contain no spaces")):
         done = single.try_begin(minio, *options, key=key)
         assert done.returncode != 0 and advice in done.stderr and key["token"] not in done.stderr
     single.begin(minio, "--fast")

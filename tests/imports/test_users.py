@@ -329,7 +329,7 @@ def test_the_key_must_be_the_roots(single, minio):
         assert done.returncode != 0 and "MINIO_ROOT_USER" in done.stdout + done.stderr
     covey(single, "key", "import", "--secret-key-stdin", "--access-key", minio.key["access_key"], "--name", "ours", stdin="another-secret")
     done = single.try_begin(minio)
-    assert done.returncode != 0 and "another secret" in done.stdout + done.stderr
+    assert done.returncode != 0 and "a different secret" in done.stdout + done.stderr
     assert "u-readwrite" not in covey(single, "user", "list") and single.progress() == {"phase": "none"}
 
 

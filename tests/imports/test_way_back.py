@@ -79,7 +79,7 @@ def test_parts_and_locks_go_back(single, old):
     here.s3.put_object_retention(Retention={"Mode": "COMPLIANCE", "RetainUntilDate": LATER}, BypassGovernanceRetention=True, **retained)
     single.catch_up("import")
     written = objects(here.s3, plain)
-    assert "has the last writes" in single.imports("back", "--yes")
+    assert "the final writes have reached the source store" in single.imports("back", "--yes")
 
     assert objects(old.s3, plain) == written and len(written) == 2
     assert {key: there.locks(key) for key in ("imported", "released", "twins", "new", "retained", "written")} == {
@@ -113,10 +113,10 @@ def test_a_hold_that_the_old_store_refuses_is_named(single, minio):
         single.switch()
         Locked(single.s3_of(minio.key), there.bucket).put("key", b"x", ObjectLockLegalHoldStatus="ON")
         [failed] = single.catch_up("import", failed=1)["some_failed"]
-        assert failed["key"] == "key" and "the old store does not take its legal hold: the other side answers 403" in failed["error"]
+        assert failed["key"] == "key" and "the source store rejected the object's legal hold: the remote store returned 403" in failed["error"]
         assert there.locks("key") == [held(b"x", False)]
         said = single.imports("status")
-        assert "1 failed: covey link status import" in said and "up to date" not in said
+        assert "1 failed (see `covey link status import`)" in said and "up to date" not in said
 
         proxy.answer = Request.forward
         single.imports("back", "--yes")
@@ -132,8 +132,8 @@ def test_back_refuses_while_a_bucket_there_cannot_take_a_hold(single, minio):
     here.s3.put_object_lock_configuration(Bucket=bucket, ObjectLockConfiguration={"ObjectLockEnabled": "Enabled"})
     here.put("key", b"x", ObjectLockLegalHoldStatus="ON")
     [failed] = single.catch_up("import", failed=1)["some_failed"]
-    assert "the old store does not take its legal hold" in failed["error"]
-    assert "1 objects have failed" in single.refusal_of("back", "--yes")
+    assert "the source store rejected the object's legal hold" in failed["error"]
+    assert "1 object failed" in single.refusal_of("back", "--yes")
     assert Locked(minio.s3, bucket).locks("key") == [held(b"x", False)]
 
 
@@ -145,6 +145,6 @@ def test_status_says_that_the_old_store_takes_no_tags(single, minio):
         single.switch()
         single.s3_of(minio.key).put_object(Bucket=bucket, Key="tagged", Body=b"x", Tagging="a=b")
         single.catch_up("import")
-        assert "it does not take: tags" in single.imports("status")
-        assert "does not take these, so objects went without them: tags" in single.imports("back", "--yes")
+        assert "not accepted by the source store: tags" in single.imports("status")
+        assert "sent without these attributes, which the source store does not accept: tags" in single.imports("back", "--yes")
     assert list(objects(minio.s3, bucket)) == ["tagged"]

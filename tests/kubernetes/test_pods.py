@@ -45,7 +45,7 @@ def is_whole(runner, count):
 
 def wait_whole(runner, count=3):
     wait_until(f"{count} ready members", lambda: is_whole(runner, count), pause=0.5)
-    assert sum(pod.log().count("founded cluster") for pod in [*runner.earlier, *runner.pods.values()]) == 1
+    assert sum(pod.log().count("created cluster") for pod in [*runner.earlier, *runner.pods.values()]) == 1
 
 
 def store(runner, count=20):
@@ -91,7 +91,7 @@ def test_one_node_serves_the_cluster_file_with_its_secrets(release, runner):
     helm(release, "upgrade", clusterFile=file + "qota = 1\n", **values)
     wait_until("the next pod is ready", lambda: [one for one in runner.ready() if one is not pod])
     client(runner.ready()[0], aws_access_key_id="app", aws_secret_access_key="of-the-application").head_object(Bucket="models", Key="a")
-    assert "cluster.toml:7: there is no field" in runner.ready()[0].log()
+    assert "cluster.toml:7: unknown field" in runner.ready()[0].log()
 
 
 def test_all_pods_get_new_addresses_at_once(release, runner):

@@ -86,7 +86,7 @@ def test_a_mistake_in_a_later_cluster_file_stops_no_pod_of_an_empty_cluster(rele
     helm(release, "install", "--wait")
     helm(release, "upgrade", clusterFile="[bucket.photos]\nqota = 1\n", clusterFileSecrets=["mistyped"])
     wait_rollout(release)
-    assert "there is no field" in runner.pods["covey-0"].log() and not runner.pods["covey-0"].restarts
+    assert "unknown field" in runner.pods["covey-0"].log() and not runner.pods["covey-0"].restarts
 
 
 def test_the_capacity_grows_with_the_volume(release, runner):

@@ -43,9 +43,9 @@ def status(site, link):
 def test_add_says_what_is_left_out_and_the_rest_arrives(edge, proxy, cloud):
     proxy.answer, here = cloud(), edge.bucket(versions=False)
     said = edge.try_add("cloud", proxy.url, proxy.key, f"{here}={proxy.bucket}", "--plain").stdout
-    assert "objects go without them: tags, website redirects" in said
+    assert "does not support tags, website redirects, so objects are replicated without them" in said
     assert objects(proxy.s3, proxy.bucket) == {} and open_uploads(proxy) == [], "the trial leaves nothing"
-    assert "left out   tags, website redirects" in edge.link("status", "cloud")
+    assert "omitted    tags, website redirects" in edge.link("status", "cloud")
 
     proxy.answer = cloud()
     fill(edge.s3, here)
@@ -76,7 +76,7 @@ def test_tags_are_not_dropped_for_a_right_that_the_key_lacks(edge, proxy):
     proxy.answer = lambda request: refusal(403, "AccessDenied") if "x-amz-tagging" in request.headers else request.forward()
     here = edge.bucket(versions=False)
     said = edge.try_add("denied", proxy.url, proxy.key, f"{here}={proxy.bucket}", "--plain").stdout
-    assert "objects with tags will fail: the other side answers 403 AccessDenied" in said and "without them" not in said
+    assert "objects with tags will fail to replicate: the remote store returned 403 AccessDenied" in said and "without them" not in said
     proxy.answer = Cloud()
     edge.s3.put_object(Bucket=here, Key="tagged", Body=b"1", Tagging="a=b")
     edge.catch_up("denied")
@@ -87,7 +87,7 @@ def test_a_key_for_one_prefix_makes_a_link_that_finds_out_later(edge, proxy):
     r2, here = R2(), edge.bucket(versions=False)
     proxy.answer = lambda request: refusal(403, "AccessDenied") if request.key and not request.key.startswith("ours/") else r2(request)
     said = edge.try_add("prefix", proxy.url, proxy.key, f"{here}={proxy.bucket}", "--plain", "--prefix", "ours/").stdout
-    assert "a test upload of the key covey-link-test failed" in said and "without them" not in said
+    assert "test upload to covey-link-test failed" in said and "without them" not in said
     edge.s3.put_object(Bucket=here, Key="ours/tagged", Body=b"1", Tagging="a=b")
     edge.catch_up("prefix")
     assert has(proxy.s3, proxy.bucket, "ours/tagged")

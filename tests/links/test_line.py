@@ -101,4 +101,4 @@ def test_a_link_that_cannot_work_is_refused_with_the_reason(edge, core):
     assert "TLS" in edge.refusal_to_add(url.replace("http:", "https:"), key, bucket)
     with socket.socket() as closed:
         closed.bind(("127.0.0.1", 0))
-        assert "no connection" in edge.refusal_to_add(f"http://127.0.0.1:{closed.getsockname()[1]}", key, bucket)
+        assert "cannot connect to" in edge.refusal_to_add(f"http://127.0.0.1:{closed.getsockname()[1]}", key, bucket)

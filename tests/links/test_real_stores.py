@@ -65,7 +65,7 @@ def test_every_version_arrives(third, store):
         third.s3.delete_object(Bucket=here, Key=key)
     third.catch_up(link)
     assert current_and_past(store.s3, there) == (written, set(keys[::100]))
-    assert f"{len(keys) - len(keys[::100])} compared, nothing differs" in third.check(link).stdout
+    assert f"{len(keys) - len(keys[::100])} compared, no differences" in third.check(link).stdout
 
 
 def test_parts_classes_and_wide_spaces_arrive(third, store):
@@ -128,8 +128,8 @@ def test_check_goes_on_behind_awkward_keys(third, store):
     link = third.add(store.url, store.key, f"{here}={there}", "--plain")
     third.catch_up(link)
     done = third.check(link)
-    assert "1010 compared, nothing differs" in done.stdout, done.stdout + done.stderr
+    assert "1010 compared, no differences" in done.stdout, done.stdout + done.stderr
 
     store.s3.delete_object(Bucket=there, Key=keys[1005])
     done = third.check(link)
-    assert done.returncode == 1 and "1005 : missing there" in done.stdout and "1 difference" in done.stdout
+    assert done.returncode == 1 and "1005 : missing at the destination" in done.stdout and "1 difference" in done.stdout

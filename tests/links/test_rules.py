@@ -93,7 +93,7 @@ def test_files_from_before_the_link_that_differ_are_named(edge, core):
     edge.catch_up(link, failed=1)
     assert core.s3.get_object(Bucket=bucket, Key="bytes")["Body"].read() == b"c"
     found = edge.check(link)
-    assert found.returncode == 1 and "bytes" in found.stdout and "its metadata differs" in found.stdout and "equal" not in found.stdout
+    assert found.returncode == 1 and "bytes" in found.stdout and "metadata differs" in found.stdout and "equal" not in found.stdout
 
 
 def test_check_names_a_key_that_was_undeleted_here_and_is_deleted_there(edge, core):
@@ -112,7 +112,7 @@ def test_check_names_a_key_that_was_undeleted_here_and_is_deleted_there(edge, co
     edge.s3.delete_object(**marker)
     edge.catch_up(link)
     found = edge.check(link)
-    assert found.returncode == 1 and "deleted there" in found.stdout and marker["VersionId"] in found.stdout
+    assert found.returncode == 1 and "deleted only at the destination" in found.stdout and marker["VersionId"] in found.stdout
     core.s3.delete_object(**marker)
     assert is_clean(edge, link)
 

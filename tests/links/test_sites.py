@@ -70,4 +70,4 @@ def test_three_sites_stand_in_a_line_and_a_ring_is_refused(edge, core, third):
     third.s3.delete_object(Bucket=bucket, Key="key", VersionId=versions(third.s3, bucket)[0][1])
     assert len(equal(third, edge, bucket)) == 2
 
-    assert "ring" in third.refusal_to_add(edge.endpoint(1), edge.accept(bucket), bucket, "--mirror")
+    assert "replication loop" in third.refusal_to_add(edge.endpoint(1), edge.accept(bucket), bucket, "--mirror")

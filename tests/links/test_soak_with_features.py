@@ -107,7 +107,7 @@ class Soak:
         site.catch_up(self.link)
         assert {name: load.read(replica, name) for name in certain} == certain
         wait_until("the lifecycle rule has run", lambda: not has(site.s3, self.bucket, f"expiring/{load.prefix}"), PATIENCE_S)
-        wait_until("objects are erasure-coded", lambda: "coded: " in site.covey(1, "status").stdout, PATIENCE_S, pause=1)
+        wait_until("objects are erasure-coded", lambda: "erasure-coded, saving" in site.covey(1, "status").stdout, PATIENCE_S, pause=1)
         if any(site.metrics(k).get('local_reads_total{answered_by="lease"}') for k in site.nodes):
             self.totals["rounds with local reads"] += 1
 

@@ -56,7 +56,7 @@ def test_three_nodes_form_a_cluster_and_survive_a_kill(root):
     first = root.serve("first", ROOT | shared | {"COVEY_BUCKET": "files"})
     seeds = {"COVEY_SEEDS": f"first.test:{first.port + 1}"}
     others = [root.serve(name, shared | seeds) for name in ("second", "third")]
-    wait_until("the cluster is complete", lambda: "any one of 3 nodes may fail" in root.run(first, "status", check=False))
+    wait_until("the cluster is complete", lambda: "3 nodes, tolerates 1 failure" in root.run(first, "status", check=False))
     body = os.urandom(3_000_000)
     first.client().put_object(Bucket="files", Key="large", Body=body)
     first.process.kill()
@@ -71,7 +71,7 @@ def test_it_trusts_only_the_certificates_of_the_system(root, file):
     (root.etc / file).parent.mkdir(parents=True)
     shutil.copy(trusted[0], root.etc / file)
     node = root.serve("node")
-    for pair, result in [(trusted, "took the test event"), (unknown, "certificate")]:
+    for pair, result in [(trusted, "accepted the test event"), (unknown, "certificate")]:
         tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
         tls.load_cert_chain(*pair)
         with contextlib.closing(Hook(tls=tls)) as hook:

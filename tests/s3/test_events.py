@@ -86,9 +86,9 @@ def test_rules_that_are_refused(s3, bucket, queue):
         ([rule(arn, suffix="é" * 513)], "1024 bytes"),
         ([rule("http://example.invalid/hook")], "not well formed"),
         ([rule(f"arn:aws:s3:::{queue.name}")], "not well formed"),
-        ([rule(f"arn:covey:sqs::{queue.name}:kafka")], f"Its ARN is {arn}"),
+        ([rule(f"arn:covey:sqs::{queue.name}:kafka")], f"The correct ARN is {arn}"),
         ([rule("arn:covey:sqs::nowhere:queue")], "covey event target add nowhere"),
-        ([rule(arn)] * 101, "at most 100 rules"),
+        ([rule(arn)] * 101, "at most 100 event rules"),
         ([rule(arn, prefix="p" * 1000)] * 40, "fewer rules or shorter filters"),
     ]:
         with fails("InvalidArgument", 400) as refused:

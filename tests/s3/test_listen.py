@@ -99,7 +99,7 @@ def test_positions_that_cannot_be_served(wire, bucket, listen):
     head, varint = raw[:17], rb"[\x80-\xff]*[\x00-\x7f]"
     partitions = re.findall(b"(%s)(?:%s){2}.{8}(?:%s){2}" % (varint, varint, varint), raw[17:], re.DOTALL)
     oldest = head + b"".join(partition + bytes(12) for partition in partitions)
-    for position, said in [(oldest, "too old"), (head, "cut off")]:
+    for position, said in [(oldest, "has expired"), (head, "is incomplete")]:
         answer = wire.request("GET", f"/{bucket}", [CREATED, ("position", base64.urlsafe_b64encode(position).decode().rstrip("="))])
         assert (answer.status, answer.code) == (400, "InvalidArgument") and said in answer.message, answer
 
@@ -112,9 +112,9 @@ def test_bad_parameters(wire, bucket, new_bucket, listen):
         (bucket, [CREATED, ("prefix", "a"), ("prefix", "b")], "more than one prefix"),
         (bucket, [CREATED, ("suffix", "x" * 1025)], "1024 bytes"),
         (bucket, [CREATED, ("ping", "0")], "seconds"),
-        (bucket, [CREATED, ("position", "nonsense")], "not one that Covey gave"),
-        (bucket, [CREATED, ("position", foreign)], "of another bucket"),
-        ("", [CREATED, ("position", foreign)], "one bucket"),
+        (bucket, [CREATED, ("position", "nonsense")], "position is not valid"),
+        (bucket, [CREATED, ("position", foreign)], "belongs to another bucket"),
+        ("", [CREATED, ("position", foreign)], "a single bucket"),
     ]:
         answer = wire.request("GET", f"/{path}", query)
         assert (answer.status, answer.code) == (400, "InvalidArgument") and said in answer.message, answer

@@ -55,7 +55,7 @@ def test_it_comes_back_as_it_was(s3, other, bucket):
     ({"Action": "s3:GetObjects*"}, "Policy has invalid action: s3:getobjects*"),
     ({"Resource": "arn:aws:s3:::another/*"}, "Policy has invalid resource: arn:aws:s3:::another/*"),
     ({"Resource": "photos/*"}, "Policy has invalid resource: photos/*"),
-    ({"Action": "s3:ListBucket"}, "Action does not apply to any resource(s) in statement: s3:listbucket is about arn:aws:s3:::t-"),
+    ({"Action": "s3:ListBucket"}, "Action does not apply to any resource(s) in statement: s3:listbucket applies to arn:aws:s3:::t-"),
     ({"Condition": {"StringEquals": {"s3:nonsense": "x"}}}, "Policy has an invalid condition key"),
     ({"Principal": {"AWS": "arn:aws:iam::000000000000:root"}}, "Invalid principal in policy"),
     ({"Principal": {"CanonicalUser": "0" * 64}}, "Invalid principal in policy"),
@@ -73,7 +73,7 @@ def test_where_a_document_is_no_json(wire, bucket):
     text = json.dumps(json.loads(document(bucket)), indent=1).replace("]", ",]")
     answer = wire.request("PUT", f"/{bucket}", [("policy", "")], body=text.encode())
     assert (answer.status, answer.code) == (400, "MalformedPolicy")
-    assert answer.message.endswith(": line 10, column 3: a comma stands before the closing bracket"), answer.message
+    assert answer.message.endswith(": line 10, column 3: trailing comma before the closing bracket"), answer.message
 
 
 def test_what_is_no_policy(s3, wire, bucket):

@@ -138,7 +138,7 @@ def test_several_destinations(pair, s3, versioned):
     with link() as second:
         with fails("InvalidRequest", 400) as caught:
             pair.put(pair.rule(to={"Bucket": f"arn:aws:s3:::{third}"}))
-        assert second in str(caught.value) and "End the Role" in str(caught.value)
+        assert second in str(caught.value) and "Use a Role that ends with" in str(caught.value)
         pair.put(pair.rule(), pair.rule("second", to={"Bucket": f"arn:covey:s3::{second}:{third}"}))
         version = s3.put_object(Bucket=pair.here, Key="k", Body=b"x")["VersionId"]
         pair.wait("k", "COMPLETED")
@@ -185,11 +185,11 @@ def test_what_is_refused_changes_nothing(pair, wire, new_bucket):
         ("InvalidRequest", "higher Priority", [pair.rule(), pair.rule("differs", DeleteMarkerReplication=ON)]),
         ("InvalidRequest", "", [pair.rule(f"{n}", Filter={"Prefix": f"{n}" * 300}) for n in range(100, 200)]),
         ("InvalidStorageClass", "", [pair.rule(to={"StorageClass": "WARM"})]),
-        ("MalformedXML", "needs a Rule", []),
+        ("MalformedXML", "at least one Rule", []),
         ("MalformedXML", "Enabled or Disabled", [pair.rule(Status="on")]),
         ("MalformedXML", "Priority", [pair.rule(Priority=-1)]),
-        ("MalformedXML", "Filter or a Prefix", [pair.rule(Prefix="p")]),
-        ("MalformedXML", "into an And", [pair.rule(Filter={"Prefix": "p", "Tag": tag})]),
+        ("MalformedXML", "both a Filter and a Prefix", [pair.rule(Prefix="p")]),
+        ("MalformedXML", "Use And to combine", [pair.rule(Filter={"Prefix": "p", "Tag": tag})]),
         ("NotImplemented", "GLACIER", [pair.rule(to={"StorageClass": "GLACIER"})]),
         ("NotImplemented", "default encryption", [pair.rule(to={"EncryptionConfiguration": {"ReplicaKmsKeyID": "k"}})]),
         ("NotImplemented", "SSE-KMS", [pair.rule(SourceSelectionCriteria={"SseKmsEncryptedObjects": OFF})])]

@@ -74,7 +74,7 @@ def test_minios_admin_api_is_another(wire, method, path, command):
     """Its clients read errors as JSON."""
     answer = wire.request(method, f"/minio/admin/{path}", [("x", "y")])
     error = json.loads(answer.body)
-    assert (answer.status, error["Code"]) == (501, "NotImplemented") and "not S3" in error["Message"]
+    assert (answer.status, error["Code"]) == (501, "NotImplemented") and "MinIO admin API" in error["Message"]
     assert f"`{command}" in error["Message"]
 
 

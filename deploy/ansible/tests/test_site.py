@@ -26,7 +26,7 @@ def test_a_look_at_bare_machines_changes_nothing(site):
 def test_bare_machines_become_a_healthy_cluster(site):
     site.play("site")
     for machine in site.machines.all:
-        assert "healthy: any one of 3 nodes may fail" in machine.ssh("covey status").stdout
+        assert "healthy: 3 nodes, tolerates 1 failure" in machine.ssh("covey status").stdout
 
 
 def test_a_second_run_changes_nothing(site):
@@ -224,7 +224,7 @@ def test_an_empty_box_takes_the_place_of_a_lost_one(site, tmp_path, number, keep
     lost = site.machines.all[2]
     site.renew(lost, number, keep_disk)
     site.play("replace", "-e", "box=node3", package=repack(tmp_path, "{}.1"))
-    assert "healthy: any one of 3 nodes may fail" in lost.ssh("covey status").stdout
+    assert "healthy: 3 nodes, tolerates 1 failure" in lost.ssh("covey status").stdout
 
 
 @pytest.mark.long
@@ -240,10 +240,10 @@ def test_a_new_secret(site):
 def test_a_box_leaves_and_comes_back(site, tmp_path):
     first, _, last = site.machines.all
     site.play("remove", "-e", "box=node3", "-e", "covey_fewer_copies=true")
-    assert "healthy: all 2 nodes are up" in first.ssh("covey status").stdout
+    assert "healthy: 2 nodes, both must stay online" in first.ssh("covey status").stdout
     assert "inactive" in last.ssh("systemctl is-active covey", check=False).stdout
     site.play("add", "-e", "box=node3", package=repack(tmp_path, "{}.1"))
-    assert "healthy: any one of 3 nodes may fail" in first.ssh("covey status").stdout
+    assert "healthy: 3 nodes, tolerates 1 failure" in first.ssh("covey status").stdout
 
 
 @pytest.mark.long
@@ -256,12 +256,12 @@ def test_a_box_becomes_an_arbiter_and_a_gateway(site, tmp_path):
         site.play(playbook, *options, package=package)
         return site.machines.all[0].ssh("covey status").stdout
 
-    assert "alive, arbiter" in run_with("site", covey_role="arbiter")
+    assert "online, arbiter" in run_with("site", covey_role="arbiter")
     run_with("remove", "-e", "box=node3", "-e", "covey_fewer_copies=true")
     gateway = {"covey_role": "gateway", "covey_cache_dir": "/srv/cache", "covey_cache_size": "100MB"}
-    assert "gateway node3: its cache holds" in run_with("add", "-e", "box=node3", **gateway)
+    assert re.search(r"^Cache +node3: .* used of ", run_with("add", "-e", "box=node3", **gateway), re.MULTILINE)
     assert not any(site.play("site", package=package).values())
-    assert "any one of 3 nodes may fail" in run_with("site")
+    assert "3 nodes, tolerates 1 failure" in run_with("site")
 
 
 @pytest.mark.long
