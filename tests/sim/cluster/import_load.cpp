@@ -237,7 +237,7 @@ Task<bool> ImportLoad::finish() {
     if (done && *done && line_.evidence() != Evidence::kNone)
       world_.complain("import: it has finished, though the old store hides an object");
     if (!done || *done) co_return done.has_value();
-    const bool differs = refusal_.starts_with("the old store may have data");
+    const bool differs = refusal_.starts_with("the source store may contain data");
     // Two kinds of deletes look like losses (docs/guide/migration.md): those that a link without
     // its changes never sends, and those whose graves have gone.
     force = differs && knobs_.way_back &&
@@ -297,7 +297,7 @@ Task<void> ImportLoad::compare() {
     world_.counts.compared += step->versions;
     for (const ImportCheck::Difference& one : step->differences) {
       const bool of_hidden =
-          hides && (one.key == kHiddenKey || one.what.starts_with("the old store counts"));
+          hides && (one.key == kHiddenKey || one.what.starts_with("the source store reports"));
       found = found || of_hidden;
       if (!of_hidden && one.what.find(kOldRefusal) == std::string::npos)
         world_.complain(fmt::format("import: the check says of {}/{} {:.50}: {}", one.bucket,

@@ -40,8 +40,9 @@ TEST_CASE("null, a missing field and a missing flattened message stay what they 
 
 TEST_CASE("a field of a wrong type is named, and the others are read") {
   for (const char* json : {R"({"bytes":-1})", R"({"bytes":1.5})", R"({"bytes":"1"})"})
-    EXPECT(read_and_written<api::Quota>(json).starts_with("the field \"bytes\" must hold a whole"));
-  EXPECT(read_and_written<api::Quota>("{") == "the body must hold JSON");
+    EXPECT(read_and_written<api::Quota>(json).starts_with(
+        "the field \"bytes\" must be a non-negative"));
+  EXPECT(read_and_written<api::Quota>("{") == "the body is not valid JSON");
   api::LayoutEdit edit;
   EXPECT(api::read_json(R"({"remove":"pi1","accepted":true})", edit).is(ErrorCode::kInvalid));
   EXPECT(edit.accepted);

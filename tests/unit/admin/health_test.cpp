@@ -48,7 +48,7 @@ const Problem* of_kind(const Health& health, std::string_view kind) {
 
 TEST_CASE("the health of a cluster in one sentence") {
   LayoutState three = layout_of(3), one = layout_of(1);
-  EXPECT(health_of(&three, views(3, 0)).summary == "healthy: any one of 3 nodes may fail");
+  EXPECT(health_of(&three, views(3, 0)).summary == "healthy: 3 nodes, tolerates 1 failure");
   EXPECT(health_of(&three, views(3, 0)).healthy);
   EXPECT(health_of(&three, views(3, 0)).problems.empty());
 
@@ -58,11 +58,12 @@ TEST_CASE("the health of a cluster in one sentence") {
   back[1].partitions_behind = 1, back[1].rows_behind = 7;
   Health recovering = health_of(&three, back);
   EXPECT_FALSE(recovering.healthy);
-  EXPECT(recovering.summary.starts_with("recovering: everything is served, node n2 catches up"));
+  EXPECT(
+      recovering.summary.starts_with("recovering: all data is available; node n2 is catching up"));
   REQUIRE(recovering.problems.size() == 1);
   EXPECT(recovering.problems[0].kind == "catching-up");
   EXPECT(recovering.problems[0].what.ends_with(
-      "n2 was away and still compares 1 partition with the others, lacking 7 rows"));
+      "n2 was offline and is synchronizing 1 partition with the other nodes (7 rows behind)"));
   // What lasts is said.
   back[1].behind_because = "no_space: the metadata disk is full: free space on it";
   recovering = health_of(&three, back);
@@ -72,8 +73,8 @@ TEST_CASE("the health of a cluster in one sentence") {
 
   Health degraded = health_of(&three, views(3, 1));
   EXPECT_FALSE(degraded.healthy);
-  EXPECT(degraded.summary.starts_with("degraded: 1 of 3 nodes down"));
-  EXPECT(degraded.summary.ends_with("no further node may fail"));
+  EXPECT(degraded.summary.starts_with("degraded: 1 of 3 nodes unreachable"));
+  EXPECT(degraded.summary.ends_with("no further failure is tolerated"));
   REQUIRE(degraded.problems.size() == 1);
   EXPECT(degraded.problems[0].next.at(1).ends_with("covey node remove n1"));
 
@@ -83,15 +84,14 @@ TEST_CASE("the health of a cluster in one sentence") {
   cut[1].name = "n2", cut[1].silent = cut[2].silent = true;
   cut[2].state = "suspect", cut[2].since_seen = std::chrono::seconds(5);
   Health alone = health_of(&three, cut);
-  EXPECT(
-      alone.summary ==
-      "UNAVAILABLE: no bucket can be read, written or listed (2 of 3 nodes are down or cut off)");
+  EXPECT(alone.summary ==
+         "UNAVAILABLE: no bucket can be read, written or listed (2 of 3 nodes unreachable)");
   REQUIRE(alone.problems.size() == 3);
   REQUIRE(of_kind(alone, "no-quorum"));
   EXPECT(of_kind(alone, "no-quorum")->refuses_reads);
   // First what brings everything back; giving nodes up comes last.
   REQUIRE(of_kind(alone, "no-quorum")->next.size() == 5);
-  EXPECT(of_kind(alone, "no-quorum")->next[0].ends_with("check its own line"));
+  EXPECT(of_kind(alone, "no-quorum")->next[0].ends_with("check its network connection"));
   EXPECT(of_kind(alone, "no-quorum")->next[2].find("seeds = [\"192.168.2.5:3901\"]") !=
          std::string::npos);
   EXPECT(of_kind(alone, "no-quorum")->next[4].find("covey recover n2 n3") != std::string::npos);
@@ -116,11 +116,11 @@ TEST_CASE("lost data are named by each node that knows of them") {
   losing[1].lost.count = 14;
   Health lost = health_of(&three, losing);
   EXPECT_FALSE(lost.healthy);
-  EXPECT(lost.summary == "data lost: 14 objects cannot be read in full; the rest is served");
+  EXPECT(lost.summary ==
+         "data lost: 14 objects cannot be read completely; all other data is available");
   REQUIRE(lost.problems.size() == 2);
-  EXPECT(lost.problems[0].what.starts_with("12 more objects cannot be read in full"));
-  EXPECT(lost.problems[1].what ==
-         "no node has a good copy of all data of 2 objects in bucket b: a, k");
+  EXPECT(lost.problems[0].what.starts_with("12 more objects cannot be read completely"));
+  EXPECT(lost.problems[1].what == "no node has an intact copy of 2 objects in bucket b: a, k");
   EXPECT(lost.problems[1].bucket == "b");
   EXPECT(lost.problems[1].since.ms == 1000);
 }
@@ -143,7 +143,7 @@ TEST_CASE("full disks") {
   EXPECT(of_kind(health, "uploads-refused")->refuses_writes);
   EXPECT_FALSE(of_kind(health, "uploads-refused")->refuses_reads);
   EXPECT(health.summary.starts_with(
-      "not healthy: uploads of more than 4 KiB are refused for all keys"));
+      "not healthy: uploads larger than 4 KiB are rejected for all keys"));
 
   // Something to act on before it hurts does not make it unhealthy.
   nodes = views(3, 0);
@@ -151,7 +151,7 @@ TEST_CASE("full disks") {
   nodes[2].problems = {full};
   health = health_of(&three, nodes);
   EXPECT(health.healthy);
-  EXPECT(health.summary == "healthy: any one of 3 nodes may fail; 1 warning");
+  EXPECT(health.summary == "healthy: 3 nodes, tolerates 1 failure; 1 warning");
   // Every node tells what it sees of the whole cluster.
   nodes[1].problems = {full};
   EXPECT(health_of(&three, nodes).summary == health.summary);

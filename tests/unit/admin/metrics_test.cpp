@@ -34,12 +34,10 @@ TEST_CASE("a number that had another name is told under both") {
   MetricText out;
   out.add("covey_tombstones_collected_total", "Rows.", 2);
   EXPECT(out.take() ==
-         "# HELP covey_tombstones_collected_total Rows.\n"
-         "# TYPE covey_tombstones_collected_total counter\n"
-         "covey_tombstones_collected_total 2\n"
-         "# HELP covey_tombstones_collected Old: use covey_tombstones_collected_total.\n"
-         "# TYPE covey_tombstones_collected gauge\n"
-         "covey_tombstones_collected 2\n");
+         "# HELP covey_tombstones_collected_total Rows.\n# TYPE covey_tombstones_collected_total "
+         "counter\ncovey_tombstones_collected_total 2\n# HELP covey_tombstones_collected "
+         "Deprecated: use covey_tombstones_collected_total.\n# TYPE covey_tombstones_collected "
+         "gauge\ncovey_tombstones_collected 2\n");
 }
 
 TEST_CASE("requests are counted by operation, status and time") {

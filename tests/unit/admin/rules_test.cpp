@@ -21,15 +21,15 @@ TEST_CASE("rules in words") {
   rule.transitions.push_back({"STANDARD_IA", 3, {}, 0});
   rule.abort_uploads_days = 7;
   EXPECT(in_words(rule) ==
-         "logs, for names that begin with 2026/ and the tag tmp=yes and more than 1.0 KiB: objects "
-         "become STANDARD_IA after 3 days; objects are deleted from 2030-01-01 on; past versions "
-         "are deleted after 1 day, but the newest 5; unfinished uploads are aborted after 7 days "
-         "(switched off)");
+         "logs, for prefix 2026/ and tag tmp=yes and size over 1.0 KiB: objects transition to "
+         "STANDARD_IA after 3 days; objects are deleted starting on 2030-01-01; noncurrent "
+         "versions are deleted after 1 day, except for the newest 5; incomplete multipart uploads "
+         "are aborted after 7 days (disabled)");
   LifecycleRule markers;
   markers.id = "m", markers.enabled = true, markers.expire_lone_markers = true;
-  EXPECT(in_words(markers) == "m: delete markers go when nothing is behind them");
+  EXPECT(in_words(markers) == "m: expired delete markers are removed");
   markers.expire_lone_markers = false;
-  EXPECT(in_words(markers) == "m: nothing is done");
+  EXPECT(in_words(markers) == "m: no actions");
 }
 
 TEST_CASE("what a bucket keeps, in words") {
@@ -40,13 +40,14 @@ TEST_CASE("what a bucket keeps, in words") {
     parse_settings(bucket);
     return versions_in_words(bucket);
   };
-  EXPECT(set("versioning", "Enabled") == "keeps versions");
-  EXPECT(set("versioning", "Suspended") == "keeps the versions that it has, and makes no new ones");
-  EXPECT(set("object-lock", "Enabled") == "keeps versions, which can be locked");
+  EXPECT(set("versioning", "Enabled") == "versioning is enabled");
+  EXPECT(set("versioning", "Suspended") ==
+         "versioning is suspended; existing versions are retained");
+  EXPECT(set("object-lock", "Enabled") == "versioning and object lock are enabled");
   EXPECT(set("object-lock", "Enabled GOVERNANCE 1 days") ==
-         "keeps versions; new ones are locked for 1 day (GOVERNANCE)");
+         "versioning is enabled; new versions are locked for 1 day (GOVERNANCE)");
   EXPECT(set("object-lock", "Enabled COMPLIANCE 2 years") ==
-         "keeps versions; new ones are locked for 2 years (COMPLIANCE)");
+         "versioning is enabled; new versions are locked for 2 years (COMPLIANCE)");
   EXPECT(set("object-lock", "who knows") ==
-         "keeps versions; new ones are locked for 1 year (GOVERNANCE)");
+         "versioning is enabled; new versions are locked for 1 year (GOVERNANCE)");
 }

@@ -53,8 +53,8 @@ TEST_CASE("a quota that is nearly used is a problem of its bucket or user") {
   auto problems = quota_problems(made.sizes, {{"alice-id", "alice", quota}, {"x", "bob", quota}});
   REQUIRE(problems.size() == 3);
   EXPECT(problems[0].bucket == "near");
-  EXPECT(problems[0].what == "90 % of the quota of bucket near are used: 90 B of 100 B");
-  EXPECT(problems[1].what == "all of the quota of bucket full are used: 1 of 1 objects");
+  EXPECT(problems[0].what == "bucket near has used 90% of its quota: 90 B of 100 B");
+  EXPECT(problems[1].what == "bucket full has used all of its quota: 1 of 1 objects");
   EXPECT(problems[2].user == "alice");
   EXPECT(problems[1].id() != problems[2].id());
 }

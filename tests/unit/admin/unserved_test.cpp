@@ -70,11 +70,11 @@ TEST_CASE("what lacks a quorum is told in buckets and shares of their keys") {
                                 partition_of(buckets[0], 3), partition_of(buckets[2], 1)};
   Health health = judge_unserved(five(lost), &buckets);
   EXPECT(health.summary ==
-         "UNAVAILABLE: 25 % of the keys of bucket photos and 13 % of logs can be neither read nor "
-         "written (2 of 5 nodes are down or cut off)");
+         "UNAVAILABLE: 25 % of the keys in bucket photos and 13 % of logs cannot be read or "
+         "written (2 of 5 nodes unreachable)");
   REQUIRE(no_quorum(health));
   EXPECT(no_quorum(health)->means ==
-         "buckets that lack keys cannot be listed; everything else is served");
+         "buckets with unavailable keys cannot be listed; all other requests are served");
   EXPECT(no_quorum(health)->refuses_writes);
   const api::Unserved shown = to_api(health.unserved);
   EXPECT(shown.all == false);
@@ -84,7 +84,7 @@ TEST_CASE("what lacks a quorum is told in buckets and shares of their keys") {
   // Names and settings of buckets are gone, too, but for those that need no quorum.
   health = judge_unserved(five(lost), &buckets, true);
   EXPECT(health.summary.starts_with(
-      "UNAVAILABLE: no bucket except the available ones can be read, written or listed (3 of 5"));
+      "UNAVAILABLE: no bucket with strong consistency can be read, written or listed (3 of 5"));
   EXPECT(to_api(health.unserved).all == true);
 }
 
@@ -94,10 +94,10 @@ TEST_CASE("stale reads are named where they stand in for a quorum") {
   const std::vector<BucketRef> buckets{bucket("logs", 1), registry};
   const LayoutState state = five({partition_of(buckets[0], 3)});
   const Health some = judge_unserved(state, &buckets);
-  EXPECT(some.unserved.what().ends_with("of bucket logs can be neither read nor written"));
-  EXPECT(no_quorum(some)->next.at(0) == "start the nodes that do not answer");
+  EXPECT(some.unserved.what().ends_with("in bucket logs cannot be read or written"));
+  EXPECT(no_quorum(some)->next.at(0) == "start the nodes that are not responding");
   EXPECT(judge_unserved(state, &buckets, true).unserved.what() ==
-         "no bucket can be read, written or listed, apart from stale reads of bucket registry");
+         "no bucket can be read, written or listed, except for stale reads of bucket registry");
 }
 
 TEST_CASE("many buckets are counted, and partitions without keys trouble nobody") {
@@ -107,22 +107,20 @@ TEST_CASE("many buckets are counted, and partitions without keys trouble nobody"
   for (PartitionId p = 1; p < kPartitions; ++p) most.push_back(p);
   Health health = judge_unserved(five(most), &buckets);
   EXPECT(health.unserved.buckets.size() == 40);
-  EXPECT(
-      health.unserved.keys() ==
-      "all of the keys of bucket b1, all of b10, all of b11, all of b12, all of b13, and some of "
-      "35 more buckets");
+  EXPECT(health.unserved.keys() ==
+         "all of the keys in bucket b1, all of b10, all of b11, all of b12, all of b13, and some "
+         "keys in 35 more buckets");
 
   const std::vector<BucketRef> none;
   health = judge_unserved(five({7, 8, 9}), &none);
   EXPECT(health.summary ==
-         "degraded: 2 of 5 nodes down or cut off; everything is served, but no further node may "
-         "fail");
+         "degraded: 2 of 5 nodes unreachable; all data is available, but no further failure is "
+         "tolerated");
   REQUIRE(no_quorum(health));
-  EXPECT(no_quorum(health)->what ==
-         "1 % of the keys of new buckets can be neither read nor written");
+  EXPECT(no_quorum(health)->what == "1 % of the keys in new buckets cannot be read or written");
   EXPECT_FALSE(no_quorum(health)->refuses_reads);
 
   health = judge_unserved(five({7, 8, 9}), nullptr);  // nobody has looked yet
-  EXPECT(health.summary.starts_with("UNAVAILABLE: about 1 % of all keys can be neither"));
+  EXPECT(health.summary.starts_with("UNAVAILABLE: about 1 % of all keys cannot be read"));
   EXPECT(judge_unserved(five({}), &buckets).unserved.any() == false);
 }

@@ -77,7 +77,7 @@ TEST_CASE("status advises to wait for a replacement only while it answers") {
   heir.id = boxes.layout.next->members[2].id, heir.silent = false;
   boxes.nodes.push_back(heir);
   const auto advice = boxes.problem("node-down").value().next;
-  EXPECT((advice.size() == 1 && advice[0].starts_with("a new node is taking its place")));
+  EXPECT((advice.size() == 1 && advice[0].starts_with("a new node is replacing it")));
 }
 
 TEST_CASE("no other box may go while one lacks blocks") {
@@ -86,18 +86,18 @@ TEST_CASE("no other box may go while one lacks blocks") {
   const Health health = boxes.health();
   EXPECT((!health.healthy && health.serves_all && !health.fully_replicated));
   EXPECT(health.summary ==
-         "recovering: everything is served, node n2 lacks blocks and fetches them; wait before you "
-         "stop another one");
+         "recovering: all data is available; node n2 is fetching missing blocks; do not stop "
+         "another node yet");
   REQUIRE(boxes.without(0).reasons.size() == 1);
   EXPECT(boxes.without(0).reasons[0] ==
-         "objects in 2 of its partitions could become unreadable: node n2 lacks blocks");
+         "objects in 2 of its partitions could become unreadable: node n2 is missing blocks");
   EXPECT(boxes.without(1).reasons.empty());
 
   boxes.nodes[0].state = "dead";
   EXPECT_FALSE(boxes.health().serves_all);
   EXPECT(boxes.health().summary ==
-         "degraded: 1 of 3 nodes down or cut off; some objects may be unreadable, since node n2 "
-         "lacks blocks");
+         "degraded: 1 of 3 nodes unreachable; some objects may be unreadable because node n2 is "
+         "missing blocks");
   // The box that is down may have the last copy.
   EXPECT(api::write_json(to_api(boxes.health().problems)).find("node remove") == std::string::npos);
 }
@@ -108,7 +108,7 @@ TEST_CASE("a box that has not checked its blocks is not relied on") {
   EXPECT_FALSE(boxes.health().healthy);
   EXPECT(boxes.without(0).outage.no_blocks == std::vector<PartitionId>{7});
   boxes.nodes[1].gaps.unchecked = {7};
-  EXPECT(boxes.health().summary.find("everything is served") == std::string::npos);
+  EXPECT(boxes.health().summary.find("all data is available") == std::string::npos);
 }
 
 TEST_CASE("with a full box and another one away, the headline says that uploads are refused") {
@@ -121,8 +121,7 @@ TEST_CASE("with a full box and another one away, the headline says that uploads 
   EXPECT(boxes.without(2).reasons.empty());
   boxes.nodes[0].state = "dead";
   EXPECT(boxes.health().summary ==
-         "degraded: 1 of 3 nodes down or cut off; uploads of more than 4 KiB are refused for all "
-         "keys");
+         "degraded: 1 of 3 nodes unreachable; uploads larger than 4 KiB are rejected for all keys");
 }
 
 TEST_CASE("a box that answers and does not vote is no part of a quorum") {
@@ -137,10 +136,9 @@ TEST_CASE("no box may go while the disk of another one stalls") {
   ThreeBoxes boxes;
   Problem& stall = boxes.tell(1, "disk-slow", Severity::kWarning, "node n2: a disk is slow");
   EXPECT(boxes.without(0).outage.no_quorum.size() == 8);
-  EXPECT(std::ranges::count(boxes.without(0).reasons, "a disk of node n2 does not answer") == 1);
+  EXPECT(std::ranges::count(boxes.without(0).reasons, "a disk on node n2 is not responding") == 1);
   EXPECT(boxes.without(1).reasons.empty());
-  EXPECT(boxes.health().summary ==
-         "healthy: all 3 nodes are up, but 2 of them may not fail; 1 warning");
+  EXPECT(boxes.health().summary == "healthy: 3 nodes, 2 of which must stay online; 1 warning");
   stall.severity = Severity::kNote;
   EXPECT(boxes.without(0).reasons.empty());
 }
@@ -171,14 +169,15 @@ TEST_CASE("a cluster with a disk that hangs is not healthy") {
   };
   EXPECT(is_healthy_after(kDiskPatience / 2));
   EXPECT_FALSE(is_healthy_after(kDiskPatience / 2));
-  EXPECT(boxes.health().summary.starts_with("not healthy: node n2: the disk of /data has not"));
+  EXPECT(boxes.health().summary.starts_with(
+      "not healthy: node n2: the disk containing /data has not"));
 }
 
 TEST_CASE("a box with the only copy of a write has to stay") {
   ThreeBoxes boxes;
   boxes.tell(0, "rows-wait", Severity::kNote, "rows wait");
   EXPECT(boxes.without(0).has_only_copy);
-  EXPECT(boxes.health().summary == "healthy: all 3 nodes are up, but 1 of them may not fail");
+  EXPECT(boxes.health().summary == "healthy: 3 nodes, 1 of which must stay online");
   EXPECT_FALSE(boxes.health().fully_replicated);
 }
 
@@ -187,7 +186,7 @@ TEST_CASE("objects that are only in the old store of an import make the headline
   Problem& import =
       boxes.tell(0, kImportUnfinished, Severity::kWarning, "83 MiB are only in the old store");
   EXPECT(boxes.health().summary ==
-         "importing: 83 MiB are only in the old store; keep that store running");
+         "importing: 83 MiB are only in the old store; keep the source store running");
   EXPECT((boxes.health().healthy && !boxes.health().fully_replicated));
   import.severity = Severity::kNote;
   EXPECT(boxes.health().summary.starts_with("healthy: "));
@@ -218,7 +217,7 @@ TEST_CASE("a job is a problem when it has failed for a minute without a success"
   EXPECT(fail_for(55).empty());
   const std::vector<Problem> problems = fail_for(15);
   REQUIRE(problems.size() == 1);
-  EXPECT(problems[0].what == "node n1: the job compaction keeps failing: cannot read [2J");
+  EXPECT(problems[0].what == "node n1: job compaction keeps failing: cannot read [2J");
   EXPECT(fail_for(120, false).empty());
   EXPECT(fail_for(5).empty());
   failing.look(jobs, true, now + std::chrono::minutes(10));  // one failure, long ago
@@ -228,13 +227,12 @@ TEST_CASE("a job is a problem when it has failed for a minute without a success"
 TEST_CASE("the only relay may not go, and status does not say that any node may fail") {
   ThreeBoxes boxes;
   boxes.hide_two();
-  EXPECT(boxes.health().summary ==
-         "healthy: all 3 nodes are up, but 1 of them may not fail; 1 warning");
+  EXPECT(boxes.health().summary == "healthy: 3 nodes, 1 of which must stay online; 1 warning");
   EXPECT(boxes.problem("only-relay").value().what ==
-         "n2 and n3 reach each other only through node n1");
+         "n2 and n3 can reach each other only through node n1");
   EXPECT(boxes.without(0).outage.no_quorum.size() == 8);
   EXPECT(boxes.without(0).reasons.at(0) ==
-         "n2, n3 would have no path to a majority, and answer 503");
+         "n2, n3 would be unable to reach a majority and would return 503");
   EXPECT(boxes.without(1).reasons.empty());
 }
 
@@ -244,7 +242,7 @@ TEST_CASE("a second box counts as a relay only if both dial it and its tunnels w
   NodeView second = boxes.nodes[0];
   second.id.bytes[0] = 4, second.name = "n4", second.member = false;
   boxes.nodes.push_back(second);
-  EXPECT(boxes.health().summary == "healthy: any one of 3 nodes may fail");
+  EXPECT(boxes.health().summary == "healthy: 3 nodes, tolerates 1 failure");
   boxes.nodes[3].detours->at(1).way = kWayRelayed;  // its gossip port is closed
   EXPECT(boxes.without(0).breaks_something());
   boxes.nodes[3].detours.reset();  // an earlier release
@@ -259,7 +257,7 @@ TEST_CASE("a node behind a dead relay is neither to be restarted nor to be given
   boxes.hide_two();
   for (const size_t box : {0, 2}) boxes.nodes[box].silent = true, boxes.nodes[box].detours.reset();
   boxes.nodes[1].detours->at(0).way = kWayNone;
-  EXPECT(boxes.problem("relay-down").value().next.at(0) == "bring n1 back");
+  EXPECT(boxes.problem("relay-down").value().next.at(0) == "bring n1 back online");
   const Health health = boxes.health();
   for (const Problem& problem : health.problems)
     for (const std::string& step : problem.next)
@@ -271,7 +269,7 @@ TEST_CASE("two nodes that run and have no path to each other are not healthy") {
   boxes.nodes[1].detours = {
       {{.to = boxes.nodes[2].id.hex(), .way = kWayNone, .failure = "refused", .lasts = true}}};
   EXPECT(boxes.health().summary ==
-         "not healthy: node n3 runs, but n2 cannot connect to it (refused)");
+         "not healthy: node n3 is running, but n2 cannot connect to it (refused)");
   EXPECT(boxes.without(0).breaks_something());
   boxes.nodes[2].silent = true;  // it may be dead
   EXPECT((!boxes.problem("no-path") && boxes.problem("node-down")));
@@ -296,14 +294,15 @@ TEST_CASE("a node of an earlier release is not believed to reach one behind NAT"
   ThreeBoxes boxes;
   boxes.nodes[0].detours = {{{boxes.nodes[1].id.hex(), kWayReverse}}};
   boxes.nodes[1].detours.emplace();
-  EXPECT(boxes.without(0).reasons.at(0) == "n3 would have no path to a majority, and answer 503");
+  EXPECT(boxes.without(0).reasons.at(0) ==
+         "n3 would be unable to reach a majority and would return 503");
 }
 
 TEST_CASE("beside an arbiter, nothing is called served while the data node lacks blocks") {
   ThreeBoxes boxes;
   boxes.layout.current.members[2].arbiter = boxes.nodes[2].arbiter = true;
   boxes.nodes[2].wanted_role = NodeRole::kArbiter;
-  EXPECT(boxes.health().summary == "healthy: any one of 3 nodes may fail");
+  EXPECT(boxes.health().summary == "healthy: 3 nodes, tolerates 1 failure");
   EXPECT((boxes.without(0).with_one_copy == 8 && boxes.without(2).with_one_copy == 0));
   boxes.nodes[2].block_bytes = 1000;
   EXPECT_FALSE(boxes.without(2).reasons.empty());
@@ -320,7 +319,7 @@ TEST_CASE("what is broken on a gateway is a warning for the cluster") {
   gateway.id.bytes[0] = 4, gateway.name = "gpu", gateway.role = "gateway", gateway.state = "alive";
   Problem& full = boxes.tell(3, "disk-full", Severity::kBroken, "its disk is full");
   full.refuses_writes = full.elsewhere = true;
-  EXPECT(boxes.health().summary == "healthy: any one of 3 nodes may fail; 1 warning");
+  EXPECT(boxes.health().summary == "healthy: 3 nodes, tolerates 1 failure; 1 warning");
   full.elsewhere = false;
   EXPECT_FALSE(boxes.health().healthy);
 }

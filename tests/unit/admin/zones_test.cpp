@@ -39,7 +39,8 @@ TEST_CASE("two equal zones need each other, which is a warning") {
   const ZonedCluster cluster("aabb");
   EXPECT(cluster.may_fail().empty());
   EXPECT(cluster.problem().severity == Severity::kWarning);
-  EXPECT(cluster.problem().what == "without zone a or zone b, the other nodes lack a quorum");
+  EXPECT(cluster.problem().what ==
+         "losing zone a or zone b would leave the other nodes without a quorum");
 }
 
 TEST_CASE("of two zones, the one with a single node may fail") {

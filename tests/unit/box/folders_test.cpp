@@ -13,7 +13,8 @@ Config with(const std::string& text) {
 }
 
 constexpr const char* kHead =
-    "# Written by `covey prepare`: what the service needs of the paths in /etc/covey/covey.toml.\n";
+    "# Written by `covey prepare`: gives the service access to the paths in "
+    "/etc/covey/covey.toml.\n";
 const std::string kUsual =
     "meta_dir = \"/var/lib/covey/meta\"\nsecret_file = \"/etc/covey/secret\"\n";
 

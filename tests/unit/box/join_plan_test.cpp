@@ -25,7 +25,7 @@ TEST_CASE("a box that has something is refused, and told what to do") {
   auto data = way_to_join(box_in(kHere, {}, {"photos", "logs"}), kThere);
   REQUIRE(data.is(ErrorCode::kConflict));
   EXPECT(data.error().message.find("photos, logs") != std::string::npos);
-  EXPECT(data.error().message.find("covey invite here") != std::string::npos);
+  EXPECT(data.error().message.find("`covey invite` on this node") != std::string::npos);
   auto member = way_to_join(box_in(kHere, {"pi1", "pi2"}), kThere);
   REQUIRE(member.is(ErrorCode::kConflict));
   EXPECT(member.error().message.find("covey node remove") != std::string::npos);

@@ -74,7 +74,8 @@ TEST_CASE("a wrong setting is named with its line and what is allowed") {
   const std::string& message = result.error().message;
   EXPECT(message.find("covey.toml:2: unknown setting `naem`; did you mean `name`?") !=
          std::string::npos);
-  EXPECT(message.find("covey.toml:4: `s3_listen` must be address:port") != std::string::npos);
+  EXPECT(message.find("covey.toml:4: `s3_listen` must be an address and port") !=
+         std::string::npos);
   EXPECT(parse_config("zone = ", "c").is(ErrorCode::kInvalid));
   EXPECT(parse_config("capacity = \"10 bananas\"", "c").is(ErrorCode::kInvalid));
   EXPECT(parse_config("tls_key = \"k\"", "c").is(ErrorCode::kInvalid));
@@ -162,9 +163,9 @@ TEST_CASE("what people write in place of a value leads to the line that they mea
     EXPECT(wrong(meant).empty());
   }
   says(wrong("region = us-east-1"),
-       "c:1: `region`: a text stands between two \"; write `region = \"us-east-1\"`");
+       "c:1: `region`: strings must be enclosed in double quotes; write `region = \"us-east-1\"`");
   says(wrong("\nzone = \"attic   # under the roof"),
-       "c:2: `zone`: a text stands between two \"; write `zone = \"attic\"`");
+       "c:2: `zone`: strings must be enclosed in double quotes; write `zone = \"attic\"`");
 }
 
 TEST_CASE("every mistake is told at once, each with its line") {
@@ -176,27 +177,27 @@ TEST_CASE("every mistake is told at once, each with its line") {
   says(message, "\nc:2: `seeds`");
   says(message, "\nc:6: `auto_layout` must be true or false; write `auto_layout = false`");
   says(message, "\nc:7: unknown setting `naem`; did you mean `name`?");
-  says(message, "\nc:9: `zone` is set in line 8, too");
-  says(message, "\nc:10: there are no sections");
+  says(message, "\nc:9: `zone` is already set on line 8");
+  says(message, "\nc:10: sections are not supported");
   EXPECT(std::count(message.begin(), message.end(), '\n') == 5);
   says(wrong("[s3]\nlisten = \"0.0.0.0:3900\"\n"),
-       "c:1: there are no sections here: remove `[s3]`");
+       "c:1: sections are not supported; remove `[s3]`");
   // Something else was named with --config.
   std::string other;
   for (int i = 0; i < 1000; ++i) other += "<p>covey</p>\n";
   const std::string told = wrong(other);
-  says(told, "c:1: this is no setting");
+  says(told, "c:1: syntax error: expected `name = value`");
   EXPECT(std::count(told.begin(), told.end(), '\n') < 30);
 }
 
 TEST_CASE("an address that cannot be is refused wherever one stands") {
   says(wrong("zone = \"a\"\nseeds = [\"pi1:3901\", \"192.168.1.300:3901\"]"),
-       "c:2: `seeds` must be a list of up to 64 gossip addresses, [\"192.168.1.7:3901\"]; "
-       "192.168.1.300 is no address: its numbers go from 0 to 255");
+       "c:2: `seeds` must be a list of up to 64 gossip addresses, such as [\"192.168.1.7:3901\"]; "
+       "192.168.1.300 is not a valid address: each number must be between 0 and 255");
   for (const char* line :
        {"advertise = \"192.168.1.300\"", "s3_listen = \"192.168.1.300:3900\"",
         "kms_url = \"https://192.168.1.300:7373\"\nkms_certificate = \"c\"\nkms_key = \"k\""})
-    says(wrong(line), "192.168.1.300 is no address");
+    says(wrong(line), "192.168.1.300 is not a valid address");
   for (const char* seed : {"pi1:", "pi1:70000", "pi1:port", "fd00::7:3901"})
     EXPECT_FALSE(wrong("seeds = [\"" + std::string(seed) + "\"]").empty());
   for (const char* seed : {"pi1:3901", "pi_1.local:3901", "10.0.0.5.example.net:3901",
@@ -226,17 +227,19 @@ TEST_CASE(
 TEST_CASE("what does not go together is told in the line of what is there") {
   const std::string head = "zone = \"a\"\n\n";
   says(wrong(head + "tls_certificate = \"c\""),
-       "c:3: `tls_certificate` and `tls_key` go together: `tls_key` is missing");
+       "c:3: `tls_certificate` and `tls_key` must be set together, but `tls_key` is missing");
   says(wrong(head + "tls_key = \"c\""),
-       "c:3: `tls_certificate` and `tls_key` go together: `tls_certificate` is missing");
-  says(wrong(head + "kms_key = \"c\""), "c:3: `kms_certificate` and `kms_key` go together");
+       "c:3: `tls_certificate` and `tls_key` must be set together, but `tls_certificate` is "
+       "missing");
+  says(wrong(head + "kms_key = \"c\""),
+       "c:3: `kms_certificate` and `kms_key` must be set together");
   says(wrong(head + "kms_token_file = \"c\""), "c:3: ");
   says(wrong(head + "kms_url = \"https://kes:7373\""), "c:3: ");
   says(wrong(head + "s3_listen = \"0.0.0.0:3902\""),
-       "c:3: `s3_listen` and `rpc_listen` have the same port, 3902");
+       "c:3: `s3_listen` and `rpc_listen` both use port 3902");
   EXPECT(wrong("s3_listen = \"127.0.0.1:1\"\nrpc_listen = \"127.0.0.2:1\"") == "");
   says(wrong(head + "data_dirs = [\"/mnt/a\", \"~/covey\"]"),
-       "c:3: `data_dirs`: `~/covey` means nothing here");
+       "c:3: `data_dirs`: `~/covey` is not expanded in this file");
   says(wrong(head + "meta_dir = \"$HOME/meta\""), "c:3: `meta_dir`");
 }
 
@@ -252,7 +255,7 @@ TEST_CASE("any data folder but the first may be slow") {
   for (const char* list :
        {R"([{path = "/a", tier = "slow"}])", R"(["/a", {tier = "slow"}])",
         R"(["/a", {path = "/b", tier = "usb"}])", R"(["/a", {path = "/b", teir = "slow"}])"})
-    says(wrong(std::string("data_dirs = ") + list), "any but the first may be");
+    says(wrong(std::string("data_dirs = ") + list), "any entry except the first may be");
 }
 
 TEST_CASE("a text of a user stands in the file as it is") {
@@ -272,15 +275,15 @@ TEST_CASE("a key management service is named with what it knows us by") {
   const std::string kes = "kms_url = \"https://kes:7373\"\n";
   EXPECT(wrong(vault + "kms_token_file = \"t\"") == "");
   EXPECT(wrong(kes + "kms_certificate = \"c\"\nkms_key = \"k\"") == "");
-  EXPECT(wrong(vault).find("`kms_token_file` is missing") != std::string::npos);
-  EXPECT(wrong(kes + "kms_token_file = \"t\"").find("names KES") != std::string::npos);
-  EXPECT(wrong(kes + "kms_certificate = \"c\"").find("go together") != std::string::npos);
-  EXPECT(wrong("kms_token_file = \"t\"").find("set it") != std::string::npos);
+  EXPECT(wrong(vault).find("requires `kms_token_file`") != std::string::npos);
+  EXPECT(wrong(kes + "kms_token_file = \"t\"").find("treated as a KES URL") != std::string::npos);
+  EXPECT(wrong(kes + "kms_certificate = \"c\"").find("must be set together") != std::string::npos);
+  EXPECT(wrong("kms_token_file = \"t\"").find("require `kms_url`") != std::string::npos);
   for (const char* url : {"http://vault:8200/v1/transit", "https://", "vault:8200",
                           "https://vault:8200/transit", "https://vault:8200/v1/transit/"})
     EXPECT(wrong("kms_url = \"" + std::string(url) + "\"").find("`kms_url` must be") !=
            std::string::npos);
-  EXPECT(wrong("kms_cache = \"2d\"").find("at most a day") != std::string::npos);
+  EXPECT(wrong("kms_cache = \"2d\"").find("and one day") != std::string::npos);
 }
 
 TEST_CASE("sizes, durations and addresses") {

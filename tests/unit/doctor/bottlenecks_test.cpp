@@ -50,7 +50,7 @@ TEST_CASE("a busy disk or interface is a limit, the busier one first") {
 TEST_CASE("one full thread is a limit beside idle processors") {
   TwoLoadedBoxes t;
   t.box(0).cpu_s += 9, t.box(0).main_thread_cpu_s = 9;
-  EXPECT(t.limits() == "processor of a: its main thread was busy 90 % of the time. ");
+  EXPECT(t.limits() == "processor of a: the main thread was busy 90 % of the time. ");
 }
 
 TEST_CASE("the cipher is a limit only where the processors are busy") {
@@ -61,9 +61,9 @@ TEST_CASE("the cipher is a limit only where the processors are busy") {
   EXPECT(t.limits() == "");
   t.box(0).cpu_s = 1 + 40;
   EXPECT(t.limits() ==
-         "processor of a: the node took 100 % of its processors, and they were busy 100 % of the "
-         "time. cipher of a: aes-256-gcm "
-         "does 28.6 MiB/s, and took about 50 % of its processors' time. ");
+         "processor of a: the node used 100 % of the CPU capacity; overall, the CPUs were busy 100 "
+         "% of the time. cipher of a: aes-256-gcm runs at 28.6 MiB/s and used about 50 % of the "
+         "CPU time. ");
   t.before.network.pairs[0].b.way = "unknown";  // its traffic of the month was not told then
   EXPECT(t.limits().find("cipher") == std::string::npos);
 }
@@ -72,11 +72,12 @@ TEST_CASE("a round trip is a limit, unless requests are faster or far slower") {
   TwoLoadedBoxes t;
   t.before.network.pairs[0].round_trip_us = 63'000;
   EXPECT(t.limits() ==
-         "network of a: a round trip to a majority takes 63.0 ms, which is 90 % of a request. ");
+         "network of a: a round trip to a quorum takes 63.0 ms, which is 90 % of the request "
+         "latency. ");
   for (const char* gateway : {"g1", "g2"})
     t.before.network.pairs.push_back(
         {.a = {.node = gateway}, .b = {.node = "a"}, .round_trip_us = 100});
-  EXPECT(t.limits().starts_with("network of a: a round trip to a majority takes 63.0 ms"));
+  EXPECT(t.limits().starts_with("network of a: a round trip to a quorum takes 63.0 ms"));
   for (const double median_ms : {2, 900}) {
     t.result.median_ms = median_ms;
     EXPECT(t.limits() == "");
@@ -86,11 +87,11 @@ TEST_CASE("a round trip is a limit, unless requests are faster or far slower") {
 TEST_CASE("a slow line is no limit where the processors are busy") {
   TwoLoadedBoxes t;
   t.box(0).slow_line_nodes = "b", t.box(0).slow_line_busy_s = 10;
-  EXPECT(t.limits().starts_with("network of a: its line to b carried"));
+  EXPECT(t.limits().starts_with("network of a: the link to b carried"));
   t.box(0).box_busy_ticks = 4000;
   EXPECT(t.limits() ==
-         "processor of a: the node took 2 % of its processors, and they were busy 100 % of the "
-         "time. ");
+         "processor of a: the node used 2 % of the CPU capacity; overall, the CPUs were busy 100 % "
+         "of the time. ");
 }
 
 TEST_CASE("the counters of a node that has started again are left out") {

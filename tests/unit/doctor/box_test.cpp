@@ -19,10 +19,10 @@ Finding clock_of(int state) {
 TEST_CASE("a clock is kept right only if the kernel says so") {
   EXPECT(clock_of(TIME_OK).verdict == Finding::Verdict::kFine);
   EXPECT(clock_of(TIME_INS).verdict == Finding::Verdict::kFine);  // a leap second comes
-  EXPECT(clock_of(TIME_ERROR).what.starts_with("no time service sets it"));
+  EXPECT(clock_of(TIME_ERROR).what.starts_with("not synchronized"));
   Finding refused = clock_of(-1);
   EXPECT(refused.verdict == Finding::Verdict::kWarning);
-  EXPECT(refused.what.starts_with("not known"));
+  EXPECT(refused.what.starts_with("cannot determine"));
 }
 
 TEST_CASE("memory_cap is judged by what the process may use") {
@@ -37,7 +37,8 @@ TEST_CASE("memory_cap is judged by what the process may use") {
   EXPECT(judged({.memory_bytes = 512 * kMiB}, 256 * kMiB).verdict == Finding::Verdict::kFine);
   EXPECT(judged({.memory_bytes = 256 * kMiB}, 256 * kMiB).mend.starts_with("lower `memory_cap`"));
   EXPECT(judged({.memory_bytes = 8 * kGiB, .address_bytes = kGiB}, kGiB).mend.starts_with("lower"));
-  EXPECT(judged({.memory_bytes = 100 * kMiB}, 64 * kMiB).mend == "give covey at least 128 MiB");
+  EXPECT(judged({.memory_bytes = 100 * kMiB}, 64 * kMiB).mend ==
+         "provide at least 128 MiB of memory for Covey");
 }
 
 }  // namespace

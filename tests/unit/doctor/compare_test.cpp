@@ -33,15 +33,15 @@ TEST_CASE("nodes that agree are fine") {
 
 TEST_CASE("of three clocks the one that is alone is wrong, also when it is the one that asks") {
   CHECK(troubles({box("a"), box("b", 10), box("c", -3600'000)}) ==
-        Texts{"bad clocks: c is 3600 s behind the others"});
+        Texts{"bad clocks: c is 3600 s behind the other nodes"});
   CHECK(troubles({box("a"), box("b", 5000), box("c", 5010)}) ==
-        Texts{"warning clocks: a is 5 s behind the others"});
+        Texts{"warning clocks: a is 5 s behind the other nodes"});
 }
 
 TEST_CASE("a silent node is named, and its clock and version are not judged") {
   BoxReport silent;
   silent.node = "b", silent.state = "dead";
-  CHECK(troubles({box("a"), box("c"), silent}) == Texts{"bad nodes: b does not answer (dead)"});
+  CHECK(troubles({box("a"), box("c"), silent}) == Texts{"bad nodes: b is not responding (dead)"});
 }
 
 TEST_CASE("when no majority answers, the others may look for this node where it was") {
@@ -51,11 +51,11 @@ TEST_CASE("when no majority answers, the others may look for this node where it 
   auto advice = std::find_if(found.begin(), found.end(),
                              [](const Finding& one) { return one.mend == "set seeds"; });
   REQUIRE(advice != found.end());
-  CHECK(advice->what == "only 1 of 3 answer");
+  CHECK(advice->what == "only 1 of 3 nodes responded");
 }
 
 TEST_CASE("two boxes of one name, and two releases") {
-  CHECK(troubles({box("a"), box("a")}) == Texts{"bad names: 2 boxes are called a"});
+  CHECK(troubles({box("a"), box("a")}) == Texts{"bad names: 2 nodes are named a"});
   CHECK(troubles({box("a"), box("b", 0, "1.1.0"), box("c")}) ==
         Texts{"warning versions: 1.0.0 on a, c; 1.1.0 on b"});
 }

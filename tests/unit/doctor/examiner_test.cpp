@@ -49,7 +49,7 @@ TEST_CASE("a node of v0.2.0 survives the doctor, and its clock is looked at") {
   std::string bad;
   for (const Finding& one : findings_from(loop.run(examiner.collect())->findings))
     if (one.verdict == Finding::Verdict::kBad) bad += one.what;
-  EXPECT(bad == "old is 60 s behind the others");
+  EXPECT(bad == "old is 60 s behind the other nodes");
   EXPECT_FALSE(peers.killed);
 }
 

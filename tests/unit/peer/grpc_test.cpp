@@ -204,7 +204,7 @@ Task<void> other_release(Node& a, Node& b, Clock& clock) {
     co_await clock.sleep(20ms);
   }
   INFO(why);
-  EXPECT(why.find("speaks protocol 2, this one's 1") != std::string::npos);
+  EXPECT(why.find("uses protocol version 2, but this node uses version 1") != std::string::npos);
   EXPECT(b.handler.served == 0);
   co_await stop_all(a, b);
 }

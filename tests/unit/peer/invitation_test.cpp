@@ -76,7 +76,7 @@ TEST_CASE("expired, foreign, forged and untimely invitations are refused, each w
   for (const SecretRing& ring : {staged.activated(), staged.activated().settled_down()}) {
     auto rotated = use(invitation, ring);
     REQUIRE(rotated.is(ErrorCode::kDenied));
-    EXPECT(rotated.error().message.find("rotated since") != std::string::npos);
+    EXPECT(rotated.error().message.find("since been rotated") != std::string::npos);
     auto fresh = use(invite(next), ring);
     EXPECT((fresh && *fresh));
   }

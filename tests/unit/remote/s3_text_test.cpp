@@ -44,8 +44,8 @@ TEST_CASE("the error of another store says what to do, in harmless characters") 
   const Error region = s3_answer(400, "AuthorizationHeaderMalformed",
                                  "<Message>a\nb</Message><Region>eu-west-1</Region>");
   EXPECT(region.message ==
-         "the other side answers 400 AuthorizationHeaderMalformed: a?b. Check --region and the "
-         "access key. Its region is eu-west-1");
+         "the remote store returned 400 AuthorizationHeaderMalformed: a?b. Check --region and the "
+         "access key. The store's region is eu-west-1");
   EXPECT(refusal_of(region).status == 400);
   EXPECT(refusal_of(region).code == "AuthorizationHeaderMalformed");
   EXPECT(s3_answer(404, "NoSuchBucket").code == ErrorCode::kNoSuchBucket);

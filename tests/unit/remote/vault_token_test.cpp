@@ -88,10 +88,10 @@ TEST_CASE_FIXTURE(Vault, "a token that cannot be renewed is told before it ends,
     pass(3h);
     EXPECT(trouble() == "");
     pass(50min);
-    EXPECT(trouble().find("it has reached its longest life") != std::string::npos);
+    EXPECT(trouble().find("it has reached its maximum TTL") != std::string::npos);
   }
   EXPECT(valid());
-  EXPECT(trouble().starts_with("ends in "));
+  EXPECT(trouble().starts_with("expires in "));
   pass(24h);
   EXPECT(trouble().find("permission denied") != std::string::npos);
   // An operator puts a new one there.

@@ -305,7 +305,7 @@ TEST_CASE("what others remember survives their own power cut") {
   cluster.start(2);
   cluster.loop.run_for(60s);
   EXPECT_FALSE(cluster.cleared(1));
-  EXPECT(cluster.at(1).witness->start_check().waits().find("forgot") != std::string::npos);
+  EXPECT(cluster.at(1).witness->start_check().waits().find("its disk lost") != std::string::npos);
   EXPECT(cluster.at(1).forgot.empty());  // too few are there to take over from it
   cluster.start(0);
   EXPECT(cluster.loop.run_until([&] { return !cluster.at(1).forgot.empty(); }, 60s));

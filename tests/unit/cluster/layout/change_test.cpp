@@ -253,7 +253,10 @@ TEST_CASE_FIXTURE(FilledWorld, "a node without space does not join, and holds up
   EXPECT_FALSE(loop.run_until([&] { return at(0).layout()->member(id(4)) != nullptr; }, 5min));
   EXPECT((is_member(5) && !is_joint()));
   EXPECT(at(0).planner().candidates().at(0).lacks_space);
-  EXPECT(loop.run(at(0).planner().plan({})).value().problems.at(0).starts_with("n4 has no room"));
+  EXPECT(loop.run(at(0).planner().plan({}))
+             .value()
+             .problems.at(0)
+             .starts_with("n4 does not have enough free space"));
   stop(4);
   free_bytes.clear();
   start(4, true);

@@ -147,7 +147,8 @@ TEST_CASE("a silent node is replaced by the next of its name, but not while it a
   world.loop.run_for(60s);
   EXPECT(world.at(0).layout()->current.find(World::id(2)) != nullptr);
   REQUIRE(world.at(0).planner().candidates().size() == 1);
-  EXPECT(world.at(0).planner().candidates()[0].waits.find("answers on rpc") != std::string::npos);
+  EXPECT(world.at(0).planner().candidates()[0].waits.find("still responds to RPC requests") !=
+         std::string::npos);
   world.stop(2);
   REQUIRE(world.run_until_settled(3));
   EXPECT(world.at(0).layout()->current.find(World::id(2)) == nullptr);
@@ -215,7 +216,8 @@ TEST_CASE("of two nodes that have one name a command means the one with which it
   world.start(2, true);
   REQUIRE(
       world.loop.run_until([&] { return world.at(0).planner().candidates().size() == 1; }, 60s));
-  EXPECT(world.at(0).planner().candidates()[0].waits.find("another member is named n2") == 0);
+  EXPECT(world.at(0).planner().candidates()[0].waits.find("another member is already named n2") ==
+         0);
   EXPECT(world.loop.run(world.at(0).planner().apply({{}, {"n2"}, true})).is(ErrorCode::kInvalid));
   REQUIRE(world.loop.run(world.at(0).planner().apply({{"n2"}, {}, true})));
   REQUIRE(world.run_until_settled(2));

@@ -47,7 +47,7 @@ TEST_CASE("an older release takes no part in a cluster that has gone on") {
   Cluster& old = world.start(3, true);
   world.loop.run_for(1min);
   EXPECT(old.layout() == nullptr);
-  EXPECT(old.standing().waits().find("knows level 1") != std::string::npos);
+  EXPECT(old.standing().waits().find("supports only level 1") != std::string::npos);
   EXPECT(world.at(0).layout()->current.members.size() == 3);
   install(world, 3, 2);
   EXPECT(world.run_until_settled(4));

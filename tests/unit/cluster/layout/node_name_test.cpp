@@ -32,7 +32,7 @@ TEST_CASE("a node is found by whatever people call it") {
 
 TEST_CASE("what nobody is called is refused, with the nearest name") {
   EXPECT(found("pi") ==
-         "not_found: no node is called pi; did you mean pi1? There are: pi1, Pi2, pi3, pi3.attic");
-  EXPECT(found("server").starts_with("not_found: no node is called server. There are: "));
+         "not_found: unknown node pi; did you mean pi1? Known nodes: pi1, Pi2, pi3, pi3.attic");
+  EXPECT(found("server").starts_with("not_found: unknown node server. Known nodes: "));
   EXPECT(found("").starts_with("not_found"));
 }

@@ -31,12 +31,12 @@ std::string why_not(World& world, int at, std::vector<std::string> lost) {
 TEST_CASE("a recovery is refused while anything else helps, and says what") {
   World world(31);
   grow(world, 3);
-  EXPECT(why_not(world, 0, {"n1"}).find("n1 answers") != std::string::npos);
+  EXPECT(why_not(world, 0, {"n1"}).find("n1 is responding") != std::string::npos);
   world.stop(2);
   EXPECT(why_not(world, 0, {"n2"}).find("covey node remove n2") != std::string::npos);
   world.stop(1);
-  EXPECT(why_not(world, 0, {"n2"}).find("n1 does not answer") != std::string::npos);
-  EXPECT(why_not(world, 0, {"n0", "n1", "n2"}).find("n0 answers") != std::string::npos);
+  EXPECT(why_not(world, 0, {"n2"}).find("n1 is not responding") != std::string::npos);
+  EXPECT(why_not(world, 0, {"n0", "n1", "n2"}).find("n0 is responding") != std::string::npos);
   EXPECT(world.loop.run(world.at(0).recovery().recover({"n2"})).is(ErrorCode::kConflict));
   EXPECT(world.loop.run(world.at(0).recovery().recover({"n7"})).is(ErrorCode::kNotFound));
   EXPECT(world.at(0).layout()->current.members.size() == 3);

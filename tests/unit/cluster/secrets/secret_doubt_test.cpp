@@ -36,6 +36,6 @@ TEST_CASE("the others know that a member runs with an outdated secret") {
   auto problems = doubt.problems("pi1", true, kDoubtNow);
   REQUIRE(problems.size() == 1);
   EXPECT(problems[0].node != "pi1");
-  EXPECT(problems[0].next.front() == "covey invite");
+  EXPECT(problems[0].next.front() == "create an invitation: covey invite");
   EXPECT(doubt.problems("pi1", true, kDoubtNow + 60s).empty());
 }

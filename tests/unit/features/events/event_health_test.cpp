@@ -50,7 +50,7 @@ TEST_CASE("a target that has failed for a minute is shown once, with its error a
   report.set_oldest_ms(seconds_before_now(1000));
   REQUIRE(event_kinds(figures) == "target-failing ");
   EXPECT(event_problems("pi1", figures, kEventsNow)[0].what ==
-         "event target kitchen takes no events from node pi1: 503 [2J");
+         "event target kitchen is not accepting events from node pi1: 503 [2J");
 }
 
 TEST_CASE("events that wait for a removed target are a problem with a way out") {

@@ -112,26 +112,26 @@ TEST_CASE("a wrong option is refused by its name") {
             mqtt = target_at(Row::MQTT, "mqtt://box"), nats = target_at(Row::NATS, "nats://box"),
             amqp = target_at(Row::AMQP, "amqp://box"), redis = target_at(Row::REDIS, "redis://box");
   for (const Row& broker : {kafka, mqtt, nats, amqp, redis}) {
-    expect_refused(WITH(broker, clear_topic()), "--topic is missing");
+    expect_refused(WITH(broker, clear_topic()), "--topic is required");
     expect_refused(WITH(broker, set_topic("a\r\nb")), "--topic");
-    expect_refused(WITH(broker, set_batch(2)), "--batch is only for --webhook");
+    expect_refused(WITH(broker, set_batch(2)), "--batch applies only to --webhook");
     expect_refused(WITH(broker, set_ca("text")), "TLS");
   }
   expect_refused(WITH(kafka, set_topic("a/b")), "--topic");
   expect_refused(WITH(mqtt, set_topic("a/#")), "--topic");
   expect_refused(WITH(nats, set_topic("a.")), "--topic");
-  expect_refused(WITH(hook, set_topic("a")), "--topic is only");
-  expect_refused(WITH(hook, add_readers("a")), "--reader is only");
-  expect_refused(WITH(redis, set_exchange("a")), "--exchange is only");
-  expect_refused(WITH(nats, set_mqtt5(true)), "--mqtt5 is only");
-  expect_refused(WITH(amqp, set_max_length(5)), "--max-length is only");
-  expect_refused(WITH(kafka, set_sasl("plain")), "--sasl needs");
+  expect_refused(WITH(hook, set_topic("a")), "--topic applies only");
+  expect_refused(WITH(hook, add_readers("a")), "--reader applies only");
+  expect_refused(WITH(redis, set_exchange("a")), "--exchange applies only");
+  expect_refused(WITH(nats, set_mqtt5(true)), "--mqtt5 applies only");
+  expect_refused(WITH(amqp, set_max_length(5)), "--max-length applies only");
+  expect_refused(WITH(kafka, set_sasl("plain")), "--sasl requires");
   expect_refused(WITH(kafka, set_timeout_ms(500)), "--timeout");
   expect_refused(WITH(amqp, set_user("me")), "--password-stdin");
   expect_refused(WITH(mqtt, set_password("hush")), "--user");
-  expect_refused(WITH(hook, set_password("hush\r\nA: b")), "one line");
+  expect_refused(WITH(hook, set_password("hush\r\nA: b")), "a single line");
   expect_refused(WITH(hook, set_user("a:b")), "--user");
-  expect_refused(WITH(hook, set_ca("text")), "no certificate");
+  expect_refused(WITH(hook, set_ca("text")), "does not contain a PEM certificate");
   expect_refused(WITH(hook, set_signing_key("hush")), "--signing-key-file");
   expect_refused(WITH(hook, set_connections(33)), "--connections");
   expect_refused(WITH(hook, set_timeout_ms(60'001)), "--timeout");
@@ -143,7 +143,7 @@ TEST_CASE("the libraries have every function, and one that is missing names its 
     EXPECT(check_library(kind));
   const Status missing = SharedLibrary({"libnothing.so.1"}).check("libnothing1");
   REQUIRE(missing.is(ErrorCode::kNotImplemented));
-  EXPECT(missing.error().message.find("the package libnothing1") != std::string::npos);
+  EXPECT(missing.error().message.find("the libnothing1 package") != std::string::npos);
 
   SharedLibrary old({"libnothing.so.1", "libc.so.6"});
   EXPECT(old.check("libc6"));

@@ -32,8 +32,8 @@ TEST_CASE_FIXTURE(ImportFixture, "a sample counts what it leaves out, and `all` 
   const auto all = check_steps(kOpen, kAll);
   EXPECT(sum_of(all, &ImportCheck::details) == 100);
   EXPECT(sum_of(all, &ImportCheck::unsampled) == 0);
-  EXPECT(differences(kOpen, kAll) == Texts{"k0: the metadata, the tags or the locks differ",
-                                           "k7: the metadata, the tags or the locks differ"});
+  EXPECT(differences(kOpen, kAll) ==
+         Texts{"k0: the metadata, tags or locks differ", "k7: the metadata, tags or locks differ"});
 }
 
 TEST_CASE_FIXTURE(ImportFixture, "a slow page takes several steps, which compare a version once") {
@@ -55,18 +55,20 @@ TEST_CASE_FIXTURE(ImportFixture, "the other listing finds a key that the first o
   for (const char* key : {"a", "hidden", "z"}) old->write(key, "v", key, 1);
   old->unlisted = "hidden", old->page_keys = 2;
   pass();
-  EXPECT(differences(kOpen) ==
-         Texts{"hidden: it is missing here, and one listing of the old store leaves it out"});
+  EXPECT(
+      differences(kOpen) ==
+      Texts{
+          "hidden: missing from this cluster and omitted from one of the source store's listings"});
   EXPECT(mentions(refusal_to_finish(), "old/hidden"));
 
   old->write("late", "v", "late", 2);
   const Texts both = differences(kOpen);
   REQUIRE(both.size() == 2);
-  EXPECT(both[0] == "late: it is missing here");
-  EXPECT(mentions(both[1], "more objects that are missing here: 1"));
+  EXPECT(both[0] == "late: missing from this cluster");
+  EXPECT(mentions(both[1], "shows 1 more object missing from this cluster"));
 
   old->keys.erase("hidden");
-  EXPECT(differences(kOpen) == Texts{"late: it is missing here"});
+  EXPECT(differences(kOpen) == Texts{"late: missing from this cluster"});
   old->keys.erase("late");
   EXPECT(refusal_to_finish().empty());
 }
@@ -80,9 +82,9 @@ TEST_CASE_FIXTURE(ImportFixture, "a count above the listing is a difference, one
     EXPECT(differences(kOpen).empty());
   }
   old->counted = {2, 0};
-  EXPECT(mentions(refusal_to_finish(), "counts 2 keys in this bucket, but lists only 1"));
+  EXPECT(mentions(refusal_to_finish(), "reports 2 keys in this bucket but lists only 1"));
   old->counted = {0, 3};
-  EXPECT(mentions(refusal_to_finish(), "counts 3 versions in this bucket, but lists only 2"));
+  EXPECT(mentions(refusal_to_finish(), "reports 3 versions in this bucket but lists only 2"));
 }
 
 TEST_CASE_FIXTURE(ImportFixture, "what only the old store lacks does not stop `finish`") {
@@ -99,10 +101,10 @@ TEST_CASE_FIXTURE(ImportFixture, "without a way back, `finish` tells a delete fr
   for (const char* key : {"deleted", "kept"}) old->write(key, "v", "body", 1);
   pass();
   REQUIRE(loop.run(store->remove({b, "deleted", "root", "v"}, later())));
-  EXPECT(differences(kOpen) == Texts{"deleted: it is missing here"});
+  EXPECT(differences(kOpen) == Texts{"deleted: missing from this cluster"});
   EXPECT(refusal_to_finish().empty());
   old->write("never came", "v", "body", 1);
-  EXPECT(mentions(refusal_to_finish(), "it is missing here"));
+  EXPECT(mentions(refusal_to_finish(), ": missing from this cluster"));
 }
 
 }  // namespace

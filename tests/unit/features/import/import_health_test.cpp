@@ -49,11 +49,11 @@ TEST_CASE("the old store is needed until the import is finished") {
   OneImport import;
   auto told = [&import] { return import_problems(import.figures()).front(); };
   EXPECT(told().severity == Severity::kWarning);
-  EXPECT(told().what == "1000 B of objects are only in the old store at http://old:9000");
+  EXPECT(told().what == "1000 B of object data exists only in the source store at http://old:9000");
   import.state.clear_far();
   EXPECT((told().kind == kImportUnfinished && told().severity == Severity::kNote));
   import.state.set_counted(false);
-  EXPECT(told().what.starts_with("some objects may be only in the old store"));
+  EXPECT(told().what.starts_with("some objects may exist only in the source store"));
   // A node that has just started knows only that the switch was asked for.
   import.state.Clear(), import.row.set_action(rows::ImportRow::SWITCH);
   EXPECT(told().severity == Severity::kWarning);
@@ -69,7 +69,7 @@ TEST_CASE("an import that fails is a problem after a minute") {
   import.state.set_failing_since_ms(kImportNow.ms - 61'000);
   REQUIRE(import.kinds() == "import-failing ");
   const Problem problem = import_problems(import.figures()).back();
-  EXPECT(problem.what == "the import from http://old:9000 does not go on: refused [2J");
+  EXPECT(problem.what == "the import from http://old:9000 is stalled: refused [2J");
   EXPECT(problem.means.find("503") != std::string::npos);
   EXPECT(problem.severity == Severity::kBroken);
   import.state.clear_far();

@@ -97,7 +97,7 @@ TEST_CASE_FIXTURE(ImportFixture,
   pass();
   EXPECT((info("told")->tags.size() == 1 && info("untold")->tags.empty()));
   EXPECT(differences(rows::ImportState::FOLLOWING) ==
-         Texts{"untold: the metadata, the tags or the locks differ"});
+         Texts{"untold: the metadata, tags or locks differ"});
   pass(true);
   EXPECT(info("untold")->tags.size() == 1);
   EXPECT((far_versions() == 0 && get("untold").value() == "small"));
@@ -199,10 +199,10 @@ TEST_CASE_FIXTURE(ImportFixture, "after the switch the check knows what clients 
   old->keys.erase("lost");
   old->keys["rotten"][0].body = "b0dy";
   EXPECT(differences(rows::ImportState::OPEN) ==
-         Texts{"rotten: the bytes differ", "late: it is missing here",
-               "lost: it is missing in the old store",
-               "removed: it was deleted here, but the old store has it",
-               "written: it was written here, but the old store has another object"});
+         Texts{"rotten: the data differs", "late: missing from this cluster",
+               "lost: missing from the source store",
+               "removed: deleted in this cluster but still present in the source store",
+               "written: written to this cluster, but the source store has a different object"});
   old->write("removed", "m", "", 2).listed.deletion = true;
   old->write("written", "w", "new", 2);
   EXPECT(differences(rows::ImportState::OPEN).size() == 3);

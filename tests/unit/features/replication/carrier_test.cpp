@@ -173,7 +173,7 @@ TEST_CASE_FIXTURE(Sites, "a request that comes again does not bring a removed ve
   agree();
   const std::vector<std::string> late = requests;
   REQUIRE(drop("y", id));
-  EXPECT(differences("x") == std::vector<std::string>{"removed there"});
+  EXPECT(differences("x") == std::vector<std::string>{"deleted at the destination"});
   agree();
   for (const std::string& request : late) REQUIRE(loop.run(serve("y", request)));
   EXPECT(versions("y").empty());
@@ -284,7 +284,7 @@ TEST_CASE_FIXTURE(Sites, "the tags that have seen more changes win") {
     REQUIRE(loop.run(store->set_tags(site(at), "k", id, {{"t", value}}, later())));
   };
   tag("x", "1"), tag("x", "2"), tag("y", "3");
-  EXPECT(differences("y") == std::vector<std::string>{"its tags differ"});
+  EXPECT(differences("y") == std::vector<std::string>{"tags differ"});
   agree();
   EXPECT(info("y", id).tags.at("t") == "2");
   tag("y", "4");

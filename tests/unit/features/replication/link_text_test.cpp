@@ -41,8 +41,8 @@ TEST_CASE("a link's state is one sentence") {
               .has_value());
   link.link.outside_hours = true;
   EXPECT(link_text(link) ==
-         "outside its hours (22:00-06:00), still looking at the existing objects (9 so far); "
-         "cannot send for 3 min: refused");
+         "outside scheduled hours (22:00-06:00), scanning existing objects (9 so far); unable to "
+         "send for 3 min: refused");
   link.link.paused = true;
-  EXPECT(link_text(link).starts_with("paused, still"));
+  EXPECT(link_text(link).starts_with("paused, scanning"));
 }

@@ -128,7 +128,7 @@ TEST_CASE("a bucket's policy: what it denies is denied, whoever allows it") {
     EXPECT_FALSE(may(asker, kGet, b));
   }
   EXPECT(full_reason(ask(user("bob"), kGet, b)) ==
-         "the bucket's policy denies it, statement 1 (Closed)");
+         "explicit deny in the bucket policy, statement 1 (Closed)");
 
   // Or nobody could open it any more.
   for (const char* name : {"s3:GetBucketPolicy", "s3:PutBucketPolicy", "s3:DeleteBucketPolicy"})
@@ -241,7 +241,7 @@ TEST_CASE("policies of users") {
     EXPECT(may(bob, kGet, b));
     EXPECT(may(bob, kList, b));
     EXPECT_FALSE(may(bob, kPut, b));
-    EXPECT(full_reason(ask(bob, kGet, b)) == "a policy of the user: readonly, statement 1");
+    EXPECT(full_reason(ask(bob, kGet, b)) == "a user policy: readonly, statement 1");
     EXPECT(decide_alone(bob, *s3_action("s3:ListAllMyBuckets"), "").allowed());
     EXPECT_FALSE(decide_alone(bob, *s3_action("s3:CreateBucket"), "new").allowed());
   }

@@ -46,11 +46,15 @@ TEST_CASE_FIXTURE(Boxes, "one node without AES gives ChaCha20 to all, but for a 
   tables.reaches_majority = false;
   Box& pi = start(kPiId, {.has_aes = false});
   EXPECT(nuc.used == kChaCha);
-  EXPECT(nuc.choice->explain() == "xchacha20-poly1305, since pi has no AES instructions");
+  EXPECT(nuc.choice->explain() ==
+         "xchacha20-poly1305, because pi does not support AES instructions");
   EXPECT(pi.used == kChaCha);
-  EXPECT(pi.choice->explain() == "xchacha20-poly1305, since this node has no AES instructions");
+  EXPECT(pi.choice->explain() ==
+         "xchacha20-poly1305, because this node does not support AES instructions");
   EXPECT(set.used == kAes);
-  EXPECT(set.choice->explain() == "aes-256-gcm, as `encryption` says; pi has no AES instructions");
+  EXPECT(set.choice->explain() ==
+         "aes-256-gcm, as configured by the `encryption` setting; pi does not support AES "
+         "instructions");
 }
 
 TEST_CASE_FIXTURE(Boxes, "a node without AES counts while it is a data node or a gateway") {

@@ -89,7 +89,7 @@ TEST_CASE_FIXTURE(ExternalKeys, "while the service is away a key serves for a wh
   auto refused = open(body);
   REQUIRE(refused.is(ErrorCode::kUnavailable));
   EXPECT(refused.error().detail == "ServiceUnavailable");
-  EXPECT(refused.error().message.find("does not answer") != std::string::npos);
+  EXPECT(refused.error().message.find("is not responding") != std::string::npos);
   EXPECT(made().is(ErrorCode::kUnavailable));
   EXPECT(keys.trouble()->closed);
   EXPECT(keys.trouble()->name == "photos");
@@ -106,7 +106,7 @@ TEST_CASE_FIXTURE(ExternalKeys, "a service that refuses is told from one that is
   service.fails = ErrorCode::kDenied;
   auto refused = open(body);
   REQUIRE(refused.is(ErrorCode::kUnavailable));
-  EXPECT(refused.error().message.find("does not open") != std::string::npos);
+  EXPECT(refused.error().message.find("failed to decrypt") != std::string::npos);
   EXPECT(keys.trouble()->why.code == ErrorCode::kDenied);
 }
 

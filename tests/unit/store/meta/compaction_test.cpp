@@ -197,7 +197,7 @@ TEST_CASE("a copy that lacks rows does not take the place of the file") {
   REQUIRE(done.is(ErrorCode::kCorrupt));
   EXPECT(asks_for_check);
   EXPECT(check_lmdb_file(t.file).is(ErrorCode::kCorrupt));
-  EXPECT(done.error().message.find("were found in it") != std::string::npos);
+  EXPECT(done.error().message.find("but the scan found") != std::string::npos);
   EXPECT(t.size() == before);
 }
 

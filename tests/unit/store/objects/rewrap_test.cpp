@@ -168,7 +168,7 @@ TEST_CASE_FIXTURE(RewrapFixture, "it says what it leaves, and why") {
   EXPECT_FALSE(progress->running);
   EXPECT_FALSE(progress->unused_since);
   REQUIRE(progress->left == 1);
-  EXPECT(progress->why[0].starts_with("b/unfinished: an upload"));
+  EXPECT(progress->why[0].starts_with("b/unfinished: incomplete multipart upload"));
   end_upload("unfinished", id);
   rotate();
   pass();

@@ -35,14 +35,14 @@ TEST_CASE("a document that cannot be read denies") {
 TEST_CASE("what is wrong with JSON is said with its place") {
   const std::pair<std::string_view, std::string_view> cases[] = {
       {"{}", ""},
-      {"{\"a\": [1, 2,\n ]}", ": line 2, column 2: a comma stands before the closing bracket"},
-      {"{\"a\": 1,}", ": line 1, column 9: a comma stands before the closing bracket"},
-      {"{\n\n  // all\n}", ": line 3, column 3: JSON has no comments"},
-      {"{\"\u00fc\": /* x */ 1}", ": line 1, column 7: JSON has no comments"},
-      {"{'a': 1}", ": line 1, column 2: names and texts stand in double quotes"},
-      {"{\"a\": [1", ": line 1, column 9: the document is not complete"},
-      {"{\"a\": 1 \"b\": 2}", ": line 1, column 9: \"b\" is not expected here"},
-      {"{\"a\": yes}", ": line 1, column 7: yes is not expected here"},
+      {"{\"a\": [1, 2,\n ]}", ": line 2, column 2: trailing comma before the closing bracket"},
+      {"{\"a\": 1,}", ": line 1, column 9: trailing comma before the closing bracket"},
+      {"{\n\n  // all\n}", ": line 3, column 3: comments are not allowed in JSON"},
+      {"{\"\u00fc\": /* x */ 1}", ": line 1, column 7: comments are not allowed in JSON"},
+      {"{'a': 1}", ": line 1, column 2: names and strings must be in double quotes"},
+      {"{\"a\": [1", ": line 1, column 9: unexpected end of document"},
+      {"{\"a\": 1 \"b\": 2}", ": line 1, column 9: unexpected \"b\""},
+      {"{\"a\": yes}", ": line 1, column 7: unexpected yes"},
   };
   for (const auto& [text, fault] : cases) EXPECT(json_fault(text) == fault);
 }

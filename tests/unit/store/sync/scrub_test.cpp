@@ -256,7 +256,7 @@ TEST_CASE("scrub: it reads only in its hours, goes on the next day, and says if 
   c.loop.run_for(minutes(33));
   const uint64_t checked = node.scrub.progress().checked_blocks;
   EXPECT((checked > kSlowBlocks / 2 && checked < kSlowBlocks));
-  EXPECT(node.jobs.list()[0].progress.doing.ends_with("waits for scrub_hours"));
+  EXPECT(node.jobs.list()[0].progress.doing.ends_with("waiting for the scrub_hours window"));
   const auto shortfall = node.scrub.shortfall();
   REQUIRE(shortfall);
   EXPECT(shortfall->allowed == minutes(30));
