@@ -13,6 +13,7 @@ uint64_t at_least_zero(int64_t value) { return static_cast<uint64_t>(std::max<in
 
 // The number of the bucket's shards that are in one of the sorted `partitions`.
 uint32_t shards_in(const BucketState& bucket, const std::vector<PartitionId>& partitions) {
+  if (partitions.empty()) return 0;
   uint32_t count = 0;
   for (uint32_t shard = 0; shard < bucket.space.shards; ++shard)
     if (std::ranges::binary_search(partitions,

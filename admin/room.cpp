@@ -45,7 +45,7 @@ std::vector<uint64_t> free_bytes(const Layout& layout, const std::vector<NodeVie
       continue;
     }
     // Nothing is known about a node that has been down since this one started.
-    if (!node->answers() && node->free_bytes == 0) {
+    if (!node->answers() && node->version.empty() && node->free_bytes == 0) {
       free.push_back(member.capacity_bytes);
       continue;
     }

@@ -80,7 +80,7 @@ Exit report_members(const Cli& cli, const api::LayoutPlan& plan) {
   if (code == kExitOk && !adds && std::ranges::any_of(plan.nodes, gives_up))
     fmt::print(
         "the data has been copied to the remaining nodes; before shutting down a removed node, "
-        "wait until `covey status` no longer shows it handing over partitions\n");
+        "wait until `covey status` no longer shows it handing over data\n");
   return code;
 }
 

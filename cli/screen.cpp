@@ -15,7 +15,8 @@ namespace {
 
 constexpr size_t kScreenColumnsMin = 50;
 constexpr std::string_view kAdvisedPrograms =
-    "covey systemctl journalctl timedatectl dmesg sudo chmod chown chattr mount ufw";
+    "covey systemctl journalctl timedatectl dmesg sudo chmod chown chattr mount ufw echo rm df "
+    "ping aws openssl";
 
 // Advice has the form "some words: a command". Returns the command's offset, or npos.
 size_t command_offset(std::string_view text) {

@@ -73,9 +73,14 @@ std::string reduced_text(const api::ClusterStatus& status, const api::LayoutSumm
           ? fmt::format("{} ({} of the data)", human_size(*reduced.bytes),
                         percent_text(*reduced.bytes, total))
           : percent_text(reduced.partitions, layout.partitions) + " of the key space";
-  return fmt::format("reduced to {} of {} for {} {}", reduced.fewest_copies,
-                     human_count(layout.object_copies, "copy", "copies"),
-                     reduced.upper_bound ? "up to" : "about", amount);
+  const std::string copies = human_count(layout.object_copies, "copy", "copies");
+  // Replicas that have not checked their blocks yet probably have them, so zero would be a guess.
+  if (reduced.upper_bound && reduced.fewest_copies == 0)
+    return fmt::format("{} configured; no complete copy is confirmed for up to {}", copies, amount);
+  const bool is_coded_at_risk = status.coding.sums.at_risk_bytes > 0;
+  return fmt::format("reduced to {} of {} for {} {}{}", reduced.fewest_copies, copies,
+                     reduced.upper_bound ? "up to" : "about", amount,
+                     is_coded_at_risk ? "; some erasure-coded objects have no redundancy" : "");
 }
 
 std::string zones_text(const std::vector<api::ZoneVerdict>& zones) {

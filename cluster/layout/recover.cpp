@@ -27,9 +27,7 @@ std::vector<std::string> Recovery::problems(const RecoveryPlan& plan,
     if (node.lost && node.answers) {
       problems.push_back(node.name + " is responding, so it is not lost");
     } else if (node.lost && gossip_.alive(node.id)) {
-      problems.push_back(
-          node.name +
-          " was online a moment ago; wait a minute, until `covey status` shows it as dead");
+      problems.push_back(node.name + " was online a moment ago; wait a minute and try again");
     } else if (!node.lost && !node.answers) {
       problems.push_back(node.name +
                          " is not responding; start it first, or add it to the list of lost nodes "
