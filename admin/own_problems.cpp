@@ -212,7 +212,7 @@ std::vector<Problem> release_problems(const Cluster& cluster) {
   if (behind.empty()) return {};
   Problem problem;
   problem.kind = "mixed-releases", problem.severity = Severity::kNote;
-  problem.what = fmt::format("covey {1} is running on {0}, and an older release on {2}", ahead,
+  problem.what = fmt::format("Covey {1} is running on {0}, and an older release on {2}", ahead,
                              newest, behind);
   problem.over = "all nodes are running the same release";
   problem.means =

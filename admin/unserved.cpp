@@ -18,8 +18,7 @@ bool holds(const std::vector<PartitionId>& sorted, PartitionId partition) {
 }
 
 std::string share(uint64_t part, uint64_t of) {
-  return part == of ? "all"
-                    : fmt::format("{} %", std::max<uint64_t>(1, (100 * part + of / 2) / of));
+  return part == of ? "all" : fmt::format("{}%", std::max<uint64_t>(1, (100 * part + of / 2) / of));
 }
 
 }  // namespace

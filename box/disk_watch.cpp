@@ -159,7 +159,7 @@ std::vector<Problem> DiskWatch::problems() const {
       continue;
     Problem problem = full(disk, false);
     problem.kind = "disk-nearly-full", problem.severity = Severity::kWarning;
-    problem.what = fmt::format("node {0}: the disk containing {2} is {1} % full ({3} free)",
+    problem.what = fmt::format("node {0}: the disk containing {2} is {1}% full ({3} free)",
                                config_.name, used / (total / 100), joined(disk.folders, " and "),
                                human_size(disk.space.free_bytes));
     problem.means = "uploads will be rejected when the disk is full";

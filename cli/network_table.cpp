@@ -37,7 +37,7 @@ void print_network(const api::Network& network) {
     table.add({pair.a.zone == pair.b.zone ? pair.a.zone : pair.a.zone + " - " + pair.b.zone,
                pair.a.node + " - " + pair.b.node, path_text(pair),
                round_trip_text(pair.round_trip_us), speed_text(pair),
-               pair.loss ? fmt::format("{:.1f} %", *pair.loss * 100) : "-",
+               pair.loss ? fmt::format("{:.1f}%", *pair.loss * 100) : "-",
                pair.month_bytes == 0 ? "-" : human_size(pair.month_bytes)});
   fmt::print("{}", table.str());
 }

@@ -60,7 +60,7 @@ std::string quota_text(const std::optional<api::Quota>& quota,
   if (const auto objects = quota->objects.value_or(std::nullopt))
     text += (text.empty() ? "" : ", ") + human_count(*objects, "object");
   if (!text.empty() && usage)
-    text += fmt::format(" ({} % used)", usage->quota_used_percent.value_or(0));
+    text += fmt::format(" ({}% used)", usage->quota_used_percent.value_or(0));
   return text;
 }
 

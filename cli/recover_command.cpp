@@ -61,7 +61,7 @@ void print_recovery_losses(const api::RecoveryPlan& plan) {
   fmt::print("If the cluster continues without {}, the following will be lost:\n", lost);
   if (gone > 0)
     fmt::print(
-        "! all data in {} of {} partitions (about {} % of all objects), because no other node has "
+        "! all data in {} of {} partitions (about {}% of all objects), because no other node has "
         "a copy\n",
         gone, all, (gone * 100 + all - 1) / all);
   if (const uint64_t names = plan.remains.partitions_without_bodies; names > 0)

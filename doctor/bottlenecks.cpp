@@ -23,7 +23,7 @@ class Busiest {
     share = std::clamp(share, 0.0, 1.0);
     api::BenchUse& kept = uses_[part];
     if (!kept.part.empty() && rank(kept) >= std::pair(is_limit, share)) return;
-    kept = {part, node, share, is_limit, fmt::format("{} {:.0f} % {}", what, 100 * share, of)};
+    kept = {part, node, share, is_limit, fmt::format("{} {:.0f}% {}", what, 100 * share, of)};
   }
   // Returns whether it is a limit.
   bool add_busy(const char* part, const std::string& node, double share, const std::string& what) {
@@ -80,7 +80,7 @@ bool add_processors(const api::BoxLoad& was, const api::BoxLoad& now, Busiest& u
   const double main_thread = (now.main_thread_cpu_s - was.main_thread_cpu_s) / seconds;
   const bool all = uses.add_busy(
       "processor", now.node, std::max(own, box),
-      fmt::format("the node used {:.0f} % of the CPU capacity; overall, the CPUs were", 100 * own));
+      fmt::format("the node used {:.0f}% of the CPU capacity; overall, the CPUs were", 100 * own));
   return uses.add_busy("processor", now.node, main_thread, "the main thread was") || all;
 }
 

@@ -109,7 +109,7 @@ std::string LayoutDrafts::why_role_waits(const LayoutDraft& draft, const MemberV
   if (meta.role != NodeRole::kData && state->level < kRolesLevel) return kRolesTooNew;
   if (meta.role == NodeRole::kArbiter && !asked && state->current.copies == kCopiesMax &&
       std::ranges::none_of(state->current.members, &Member::arbiter))
-    return "adding an arbiter reduces objects from 3 copies to 2; to confirm, run: " + add;
+    return "adding an arbiter reduces the number of copies from 3 to 2; to confirm, run: " + add;
   const auto same = std::ranges::find_if(draft.gateways, [&](const GatewayNode& one) {
     return one.name == meta.name && one.id != node.id;
   });

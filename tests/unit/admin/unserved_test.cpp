@@ -70,7 +70,7 @@ TEST_CASE("what lacks a quorum is told in buckets and shares of their keys") {
                                 partition_of(buckets[0], 3), partition_of(buckets[2], 1)};
   Health health = judge_unserved(five(lost), &buckets);
   EXPECT(health.summary ==
-         "UNAVAILABLE: 25 % of the keys in bucket photos and 13 % of logs cannot be read or "
+         "UNAVAILABLE: 25% of the keys in bucket photos and 13% of logs cannot be read or "
          "written (2 of 5 nodes unreachable)");
   REQUIRE(no_quorum(health));
   EXPECT(no_quorum(health)->means ==
@@ -117,10 +117,10 @@ TEST_CASE("many buckets are counted, and partitions without keys trouble nobody"
          "degraded: 2 of 5 nodes unreachable; all data is available, but no further failure is "
          "tolerated");
   REQUIRE(no_quorum(health));
-  EXPECT(no_quorum(health)->what == "1 % of the keys in new buckets cannot be read or written");
+  EXPECT(no_quorum(health)->what == "1% of the keys in new buckets cannot be read or written");
   EXPECT_FALSE(no_quorum(health)->refuses_reads);
 
   health = judge_unserved(five({7, 8, 9}), nullptr);  // nobody has looked yet
-  EXPECT(health.summary.starts_with("UNAVAILABLE: about 1 % of all keys cannot be read"));
+  EXPECT(health.summary.starts_with("UNAVAILABLE: about 1% of all keys cannot be read"));
   EXPECT(judge_unserved(five({}), &buckets).unserved.any() == false);
 }

@@ -43,14 +43,14 @@ TEST_CASE("a busy disk or interface is a limit, the busier one first") {
   t.box(1).disk_busy_s["/dev/sda1"] += 8;
   t.box(0).interface_busy_s["eth0"] += 9.5;
   EXPECT(t.limits() ==
-         "network of a: eth0 was busy 95 % of the time. "
-         "disk of b: /dev/sda1 was busy 80 % of the time. ");
+         "network of a: eth0 was busy 95% of the time. "
+         "disk of b: /dev/sda1 was busy 80% of the time. ");
 }
 
 TEST_CASE("one full thread is a limit beside idle processors") {
   TwoLoadedBoxes t;
   t.box(0).cpu_s += 9, t.box(0).main_thread_cpu_s = 9;
-  EXPECT(t.limits() == "processor of a: the main thread was busy 90 % of the time. ");
+  EXPECT(t.limits() == "processor of a: the main thread was busy 90% of the time. ");
 }
 
 TEST_CASE("the cipher is a limit only where the processors are busy") {
@@ -61,8 +61,8 @@ TEST_CASE("the cipher is a limit only where the processors are busy") {
   EXPECT(t.limits() == "");
   t.box(0).cpu_s = 1 + 40;
   EXPECT(t.limits() ==
-         "processor of a: the node used 100 % of the CPU capacity; overall, the CPUs were busy 100 "
-         "% of the time. cipher of a: aes-256-gcm runs at 28.6 MiB/s and used about 50 % of the "
+         "processor of a: the node used 100% of the CPU capacity; overall, the CPUs were busy 100"
+         "% of the time. cipher of a: aes-256-gcm runs at 28.6 MiB/s and used about 50% of the "
          "CPU time. ");
   t.before.network.pairs[0].b.way = "unknown";  // its traffic of the month was not told then
   EXPECT(t.limits().find("cipher") == std::string::npos);
@@ -72,7 +72,7 @@ TEST_CASE("a round trip is a limit, unless requests are faster or far slower") {
   TwoLoadedBoxes t;
   t.before.network.pairs[0].round_trip_us = 63'000;
   EXPECT(t.limits() ==
-         "network of a: a round trip to a quorum takes 63.0 ms, which is 90 % of the request "
+         "network of a: a round trip to a quorum takes 63.0 ms, which is 90% of the request "
          "latency. ");
   for (const char* gateway : {"g1", "g2"})
     t.before.network.pairs.push_back(
@@ -90,7 +90,7 @@ TEST_CASE("a slow line is no limit where the processors are busy") {
   EXPECT(t.limits().starts_with("network of a: the link to b carried"));
   t.box(0).box_busy_ticks = 4000;
   EXPECT(t.limits() ==
-         "processor of a: the node used 2 % of the CPU capacity; overall, the CPUs were busy 100 % "
+         "processor of a: the node used 2% of the CPU capacity; overall, the CPUs were busy 100% "
          "of the time. ");
 }
 
