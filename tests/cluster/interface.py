@@ -137,7 +137,7 @@ def settings(folder):
 def check_all_known(folder):
     """A setting that has no values here would be missing in the list."""
     said = settings_fault(folder, "there_is_no_setting_that_is_called_so = 1\n")
-    known = re.search(r"allowed are (.*)", said)[1].split(", ")
+    known = re.search(r"valid settings are (.*)", said)[1].split(", ")
     assert set(known) <= set(VALUES), f"VALUES lacks {set(known) - set(VALUES)}"
 
 

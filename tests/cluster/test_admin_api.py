@@ -23,7 +23,7 @@ def test_a_wrong_request_is_refused_and_changes_nothing(tmp_path):
         node.start().client(node.new_key("alice")).create_bucket(Bucket="photos")
         secret = curl(node, "GET", "/v1/secret")
         status, said = curl(node, "POST", "/v1/keys", '{"name": "bob", "create_buckets": "false"}')
-        assert (status, said["message"]) == (400, 'the field "create_buckets" must hold true or false')
+        assert (status, said["message"]) == (400, 'the field "create_buckets" must be true or false')
         for body in ('{"show": "true"}', "{show: true}", "[" * 30000):
             assert curl(node, "POST", "/v1/secret", body)[0] == 400
         assert curl(node, "DELETE", "/v1/buckets/photos/quota")[0] == 404

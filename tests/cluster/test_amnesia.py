@@ -15,8 +15,8 @@ from local import LONG, wait_until
 from process import BINARY
 
 pytestmark = pytest.mark.long
-FORGOT = "forgot writes it had acknowledged"
-COPY = "old or a second copy"
+FORGOT = "its disk lost"
+COPY = "outdated or duplicate copy"
 KILLS = 25 * LONG
 
 
@@ -83,10 +83,10 @@ def check(cluster, bucket, expected, nodes=None):
 
 def start_reborn(cluster, k, why=FORGOT):
     """Starts a node that forgot, and waits until it serves under its new id."""
-    before = cluster.log(k).count("starts under a new id")
+    before = cluster.log(k).count("starting with a new ID")
     cluster.start(k)
     wait_until(f"node {k} is noticed", lambda: why in cluster.log(k))
-    wait_until(f"node {k} takes a new id", lambda: cluster.log(k).count("starts under a new id") > before)
+    wait_until(f"node {k} takes a new id", lambda: cluster.log(k).count("starting with a new ID") > before)
 
 
 def replaced(cluster, k, old):
@@ -128,7 +128,7 @@ def test_an_old_image_is_noticed_and_refilled(cluster, bucket, parts, victim):
     load.check()
     aside = os.path.join(folder(cluster, victim, "meta"), "aside")
     assert any("meta.mdb" in files for _, _, files in os.walk(aside)), "the old metadata is kept"
-    assert "took a new id" in cluster.problems(victim)["new-id"]["what"]
+    assert "has a new ID because" in cluster.problems(victim)["new-id"]["what"]
     check(cluster, bucket, expected)
     # The refilled node stands in for another one.
     cluster.kill(others[0])
@@ -210,7 +210,7 @@ def test_lost_data_is_fetched_again(cluster, bucket):
     shutil.rmtree(folder(cluster, 3, "data/segments"))
     os.unlink(folder(cluster, 3, "data/owner"))
     cluster.start(3)
-    assert "has lost what this node kept there" in cluster.log(3)
+    assert "this node's data is missing from" in cluster.log(3)
     cluster.wait_healthy()
     assert ids(cluster) == old
 
@@ -231,7 +231,7 @@ def test_swapped_disks_are_refused(cluster, bucket):
     for k in (2, 3):
         with pytest.raises(AssertionError):
             cluster.start(k)
-        assert "were disks swapped" in cluster.log(k)
+        assert "If disks were swapped" in cluster.log(k)
     os.rename(a, c), os.rename(b, a), os.rename(c, b)
     cluster.start(2), cluster.start(3)
     cluster.wait_healthy()
@@ -262,7 +262,7 @@ def test_a_second_copy_of_a_node_is_told_off(cluster, bucket):
         def told_off():
             with open(log) as f:
                 text = f.read()
-            return COPY in text and "starts under a new id" in text
+            return COPY in text and "starting with a new ID" in text
         wait_until("the clone is told off", told_off)
         for _ in range(20):  # both run: the first one is who it was
             assert node_id(cluster, 1) == old[1]

@@ -115,7 +115,7 @@ def test_an_export_makes_the_same_cluster_again(node, folder):
     iam.attach_user_policy(UserName="web", PolicyArn="arn:aws:iam::aws:policy/IAMReadOnlyAccess")
     trust = {"Statement": [{"Effect": "Allow", "Action": "sts:AssumeRole", "Principal": {"AWS": viewer["arn"]}}]}
     iam.create_role(RoleName="nightly", AssumeRolePolicyDocument=json.dumps(trust))
-    assert "not in the file: role nightly" in covey("--config", node.folder, "export").stderr
+    assert "not exported: role nightly" in covey("--config", node.folder, "export").stderr
 
     first = exported(node)
     assert stat.S_IMODE(Path("secrets/key.web.secret").stat().st_mode) == 0o600
@@ -146,13 +146,13 @@ MISTAKES = {
     '[bucket.photos]\nowner = "ap"': "did you mean app?",
     "[bucket.photos]\nversioning = “on”": "",
     "[bucket.photos]\nlifecycle = [{ expire_days = 0 }]": "positive",
-    '[bucket.photos]\ncors = [{ origins = ["*"] }]': "needs methods",
+    '[bucket.photos]\ncors = [{ origins = ["*"] }]': "requires methods",
     '[bucket.photos]\npolicy = "public"': "public-read",
     '[bucket.photos]\nevents = [{ target = "none", events = ["s3:ObjectCreated:*"] }]': "target",
-    '[bucket.photos]\nlogging = { bucket = "" }': "needs bucket",
-    '[bucket.photos]\nevents = [{ target = "", events = ["s3:ObjectCreated:*"] }]': "needs target",
-    '[bucket.photos]\nowner = "group:AllUsers"': "neither",
-    "[bucket.photos]\nobject_lock = true\nversioning = false": "keeps its versions",
+    '[bucket.photos]\nlogging = { bucket = "" }': "requires bucket",
+    '[bucket.photos]\nevents = [{ target = "", events = ["s3:ObjectCreated:*"] }]': "requires target",
+    '[bucket.photos]\nowner = "group:AllUsers"': "does not exist in the file or the cluster",
+    "[bucket.photos]\nobject_lock = true\nversioning = false": "object lock requires versioning",
     '[user.bob]\ngroups = [""]': "empty",
     '[user.bob]\ninline_policies.none = ""': "",
     '[key.me]\nsecret = { env = "SSO_SECRET" }': "environment",
@@ -160,12 +160,12 @@ MISTAKES = {
     '[bucket.kept]\nconsistency = "available"': "cannot be changed",
     "[bucket.kept]\nversioning = false": "suspended",
     '[user.bob]\npolicies = ["read-only"]': "did you mean readonly?",
-    '[key.bob]\nsecret = "do-not-print-me"': "does not stand in the file",
+    '[key.bob]\nsecret = "do-not-print-me"': "must not be written directly in the file",
     "[key.bob]\nsecret = do-not-print-me": "",
     '[key.bob]\nsecret = { env = "NOT_SET" }': "NOT_SET",
     '[key.bob]\nsecret = { file = "absent" }': "absent",
     '[key.me]\nuser = "app"': "cannot be changed",
-    '[policy.p]\ndocument = "{"': "no policy",
+    '[policy.p]\ndocument = "{"': "not a valid policy",
     '[target.t]\nkind = "queue"\ntopic = "a"': "topic",
     "[class.COLD]": "STANDARD_IA",
     '[sso]\nclient_id = "a"\ngroups.a = "readonly"\nissuer = "http://id.example.org"': "https",
@@ -202,12 +202,12 @@ def test_pruning_removes_only_what_it_made_and_no_bucket_with_objects(node):
     app.delete_bucket(Bucket="again")
     app.create_bucket(Bucket="again")
     steps, notes = apply(node, "")
-    assert steps == [] and "key app is no longer in the file, and stays as it is: --prune removes it" in notes
-    assert any(note.startswith("bucket by-hand is no longer in the file, and keeps its quota") for note in notes)
+    assert steps == [] and "key app is no longer in the file but is left unchanged: use --prune to remove it" in notes
+    assert any(note.startswith("bucket by-hand is no longer in the file but keeps its settings (quota") for note in notes)
     assert try_apply(node, "", "--prune").returncode == 2
     steps, notes = apply(node, "prune = true")
     assert steps == ["remove bucket empty", "remove key app", "remove user unused", "remove group unused"]
-    assert "bucket past is no longer in the file, and stays as it is: it has objects" in notes
+    assert "bucket past is no longer in the file but is left unchanged: the bucket is not empty" in notes
     assert any(note.startswith("user app ") for note in notes)
     assert [one["name"] for one in json.loads(node.covey("bucket", "list", "--json"))] == ["again", "by-hand", "full", "of-another-file", "past"]
     assert apply(node, "prune = true")[0] == []
@@ -217,7 +217,7 @@ def test_a_field_that_leaves_the_file_is_told_and_reset_only_if_it_is_still_the_
     s3 = node.client()
     apply(node, '[bucket.site]\npolicy = "public-read"\ntags.by = "file"\nversioning = true')
     s3.put_bucket_tagging(Bucket="site", Tagging={"TagSet": [{"Key": "by", "Value": "hand"}]})
-    assert apply(node, "[bucket.site]") == ([], ["bucket site keeps its policy, which the file no longer names; --prune resets it"])
+    assert apply(node, "[bucket.site]") == ([], ["bucket site keeps its policy setting, which is no longer in the file; use --prune to reset it"])
     assert apply(node, "prune = true\n[bucket.site]") == (["change bucket site"], [])
     assert code_of(s3.get_bucket_policy, Bucket="site") == "NoSuchBucketPolicy"
     assert s3.get_bucket_tagging(Bucket="site")["TagSet"][0]["Value"] == "hand"
@@ -242,9 +242,9 @@ def test_links_come_from_the_file(node, folder):
         Path("link.secret").write_text(key["secret_key"])
         text = f"""[bucket.photos]\nversioning = true\n[link.far]\naddress = "{far.url}"\nkey = "{key['access_key']}"
                    secret = {{ file = "link.secret" }}\nbandwidth = "20Mbit"\nbuckets.photos = {{ to = "copy", prefixes = ["a/"] }}\n"""
-        assert "needs versioning" in try_apply(node, text.replace("versioning = true", "")).stderr
+        assert "requires versioning" in try_apply(node, text.replace("versioning = true", "")).stderr
         failed = try_apply(node, text.replace('"copy"', '"absent"'))
-        assert failed.returncode == 1 and "cannot create link far" in failed.stderr and "1 step taken, 1 left" in failed.stderr
+        assert failed.returncode == 1 and "cannot create link far" in failed.stderr and "1 step applied, 1 remaining" in failed.stderr
         assert apply(node, text)[0] == ["change link far"]
         node.client().put_object(Bucket="photos", Key="a/1", Body=b"sent")
         wait_until("it arrives", lambda: far.client().head_object(Bucket="copy", Key="a/1"))
@@ -263,7 +263,7 @@ def test_a_file_reaches_every_node_also_with_one_down(cluster):
     assert cluster.covey(1, "apply", "cluster.toml").returncode == 0
     cluster.kill(2)
     lonely = cluster.covey(1, "apply", "cluster.toml")
-    assert lonely.returncode == 1 and "has all" not in lonely.stdout
+    assert lonely.returncode == 1 and "matches the file" not in lonely.stdout
     cluster.heal()
     assert "nothing to do" in cluster.covey(3, "apply", "cluster.toml").stdout
     assert len(cluster.client_of("app", "of-the-trainer", 3).list_buckets()["Buckets"]) == 100

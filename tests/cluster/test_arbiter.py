@@ -9,7 +9,7 @@ import pytest
 from botocore.exceptions import ClientError
 
 from load import Load
-from local import LONG, LocalCluster, running, served, status_of, wait_until
+from local import LONG, LocalCluster, running, served, status_of, unwrapped, wait_until
 from process import OwnNode, set_lines
 from release import built, named
 
@@ -92,18 +92,18 @@ def test_any_one_of_the_three_may_die(three):
     objects.write(ARBITER, 20 * MB)
     wait_at_rest(three)
     assert all(objects.size() <= block_bytes(three, k) < 1.01 * objects.size() for k in (1, 2))
-    said = three.covey(1, "status").stdout
-    assert said.startswith("healthy: any one of 3 nodes may fail"), said
-    assert "2 copies and an arbiter" in said and "alive, arbiter" in said and "while a data node is down: about" in said, said
+    said = unwrapped(three.covey(1, "status").stdout)
+    assert said.startswith("healthy: 3 nodes, tolerates 1 failure"), said
+    assert "2 copies and an arbiter" in said and "online, arbiter" in said and "while a data node is down (about" in said, said
     assert three.status(1)["room"]["bytes"] > 0.9 * min(node["capacity_bytes"] for node in three.status(1)["nodes"][:2])
     check = three.covey(ARBITER, "node", "check", "node1")
-    assert check.returncode == 0 and "older objects would have one copy in 256 partitions" in check.stdout, check.stdout
-    assert "one copy in" not in three.covey(1, "node", "check", f"node{ARBITER}").stdout
+    assert check.returncode == 0 and "existing objects in 256 partitions would have only one copy" in check.stdout, check.stdout
+    assert "only one copy" not in three.covey(1, "node", "check", f"node{ARBITER}").stdout
 
     three.kill(2)
     objects.write(1, 20 * MB)
     assert block_bytes(three, ARBITER) >= 20 * MB
-    assert "arbiter node3 takes the second copy" in three.problems(1)["one-copy"]["means"]
+    assert "arbiter node3 stores the second copy" in three.problems(1)["one-copy"]["means"]
     assert "covey join TOKEN --name node2" in three.problems(1)["node-down"]["next"][-1]
     assert three.covey(1, "node", "check", f"node{ARBITER}").returncode == 1
 
@@ -151,9 +151,9 @@ def test_a_full_arbiter_refuses_blocks_and_goes_on_voting(three):
         objects.write(1, 300 * MB)
     assert status_of(refused.value) == 507
     assert 100 * MB < block_bytes(three, ARBITER) < 175 * MB
-    wait_until("status tells of it", lambda: "uploads of more than 4 KiB are refused" in three.status(1)["summary"])
+    wait_until("status tells of it", lambda: "uploads larger than 4 KiB are rejected" in three.status(1)["summary"])
     assert not three.status(1)["serves_all"] and three.status(1)["arbiters"][0]["room_bytes"] == 0
-    assert "start the data node" in three.problems(1)["disk-full"]["next"][0]
+    assert "start or replace the offline data node" in three.problems(1)["disk-full"]["next"][0]
     client.put_object(Bucket="large", Key="small", Body=b"fits")
     assert client.get_object(Bucket="large", Key="small")["Body"].read() == b"fits"
     three.start(2)
@@ -176,7 +176,7 @@ def test_an_arbiter_becomes_a_data_node_and_back(three):
     wait_until("all is coded", lambda: all(block_bytes(three, k) < 0.7 * objects.size() for k in three.nodes), seconds=300)
     change_role(three, 1, "arbiter")
     wait_at_rest(three, arbiters=(1,))
-    assert "codes nothing" in three.covey(1, "class", "list").stdout
+    assert "Erasure coding is not used" in three.covey(1, "class", "list").stdout
     three.kill(2)
     objects.check(3)
 
@@ -185,10 +185,10 @@ def test_an_arbiter_becomes_a_data_node_and_back(three):
 def test_an_arbiter_alone_has_names_without_bodies(three):
     Objects(three).write(1, 10 * MB)
     plan = json.loads(three.covey(1, "layout", "plan", "--remove", "node2", "--json").stdout)
-    assert any("arbiter node3 would keep all objects" in danger for danger in plan["dangers"]), plan
+    assert any("arbiter node3 would store all objects" in danger for danger in plan["dangers"]), plan
     three.kill(1, 2)
-    wait_until("it says what is lost", lambda: "names without bodies" in three.covey(ARBITER, "recover", "node1", "node2").stdout)
-    assert "names without bodies" in three.covey(ARBITER, "recover", "--read-only").stdout
+    wait_until("it says what is lost", lambda: "stores only their metadata" in three.covey(ARBITER, "recover", "node1", "node2").stdout)
+    assert "stores only their metadata" in three.covey(ARBITER, "recover", "--read-only").stdout
     assert [one["Key"] for one in three.client(ARBITER).list_objects_v2(Bucket="large")["Contents"]] == ["0"]
 
 
@@ -197,9 +197,9 @@ def test_a_cluster_of_three_copies_takes_an_arbiter_only_after_a_yes(cluster, tm
     token = json.loads(cluster.covey(1, "invite", "--json").stdout)["token"]
     with OwnNode(tmp_path / "tiny", made=("join", token, "--arbiter"), name="tiny") as node:
         node.start()
-        wait_until("it says why it waits", lambda: "2 copies, not in 3" in cluster.problems(1).get("no-member", {}).get("what", ""))
+        wait_until("it says why it waits", lambda: "from 3 copies to 2" in cluster.problems(1).get("no-member", {}).get("what", ""))
         refused = cluster.covey(1, "node", "add", "tiny")
-        assert refused.returncode == 1 and "2 copies, not in 3" in refused.stderr
+        assert refused.returncode == 1 and "2 copies instead of 3" in refused.stderr
         assert cluster.status(1)["layout"]["object_copies"] == 3
         assert cluster.covey(1, "node", "add", "tiny", "--yes").returncode == 0
         assert cluster.status(1)["layout"]["object_copies"] == 2
@@ -236,5 +236,5 @@ def test_an_earlier_release_never_takes_it_for_a_data_node(earlier_release, tmp_
     token = json.loads(earlier_release.covey(1, "invite", "--json").stdout)["token"]
     with OwnNode(tmp_path / "new", made=("join", token, role)) as node:
         node.launch()
-        wait_until("it says why it waits", lambda: "need this release on every member" in node.covey("status").stdout)
+        wait_until("it says why it waits", lambda: "all members are upgraded to this release" in unwrapped(node.covey("status").stdout))
         assert [one["name"] for one in earlier_release.status(1)["nodes"] if one["role"] != "waits"] == ["node1", "node2"]

@@ -3,7 +3,7 @@ import os
 import subprocess
 
 import pytest
-from local import served, wait_until
+from local import served, unwrapped, wait_until
 from test_full_metadata import check, fill, put_until_refused
 
 pytestmark = pytest.mark.long
@@ -63,13 +63,13 @@ def test_a_full_btrfs(new_cluster):
     forget_exemption(meta, "meta.mdb")
     forget_exemption(journal, "journal-")
     assert not any(exempt(journal).values())
-    warning = "stands on btrfs, which writes each change to a new place"
-    said = made.covey(1, "doctor").stdout
-    assert warning in said and "restart covey: it is written anew" in said, said
+    warning = "is stored copy-on-write on btrfs"
+    said = unwrapped(made.covey(1, "doctor").stdout)
+    assert warning in said and "restart Covey to rewrite it" in said, said
     made.start(1)
     made.wait_healthy()
     assert all(exempt(journal).values()) and exempt(meta)["meta.mdb"], (exempt(journal), exempt(meta))
-    assert warning not in made.covey(1, "doctor").stdout
+    assert warning not in unwrapped(made.covey(1, "doctor").stdout)
 
     other = fill(os.path.join(made.dir, "disk"), 1_000_000)
     kept, messages = put_until_refused(client, "full", "late-", SIZE)

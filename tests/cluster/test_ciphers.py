@@ -108,8 +108,8 @@ def test_the_cipher_at_rest_follows_the_weakest_node(stack, tmp_path):
     pi = made(stack, tmp_path, "pi", False, nuc, ["--gateway"]).start()
     write_with(CHACHA, "with the pi")
     read_all(pi)
-    assert doctor_says(nuc) == {"nuc": f"new objects get {CHACHA}, since pi has no AES instructions",
-                                "pi": f"new objects get {CHACHA}, since this node has no AES instructions"}
+    assert doctor_says(nuc) == {"nuc": f"new objects use {CHACHA}, because pi does not support AES instructions",
+                                "pi": f"new objects use {CHACHA}, because this node does not support AES instructions"}
 
     pi.stop(), nuc.stop()
     set_lines(nuc.config, encryption=f'"{AES}"')

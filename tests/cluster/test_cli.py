@@ -10,7 +10,7 @@ import boto3
 import pytest
 from botocore.exceptions import ClientError
 
-from local import TREE, status_of, wait_until
+from local import TREE, status_of, unwrapped, wait_until
 from process import BINARY, covey
 
 DONE, REFUSED, USAGE, NO_NODE = 0, 1, 2, 3
@@ -65,14 +65,14 @@ def test_init_writes_settings_and_a_secret_once(tmp_path):
     assert 'name = "a1"' in config and 'zone = "attic"' in config and config.count("#") > 20
     assert stat.S_IMODE(os.stat(tmp_path / "a" / "secret").st_mode) == 0o600
     secret = (tmp_path / "a" / "secret").read_text()
-    expect(covey("init", "--dir", tmp_path / "a"), REFUSED, "exists already")
+    expect(covey("init", "--dir", tmp_path / "a"), REFUSED, "already exists")
     assert (tmp_path / "a" / "secret").read_text() == secret
     expect(covey("init", "--dir", tmp_path / "b", "--name", "not a name"), USAGE, "covey.toml:", "`name` must be")
 
 
 @pytest.mark.parametrize("line, said", [
     ('zoen = "a"', ["unknown setting `zoen`", "did you mean `zone`?"]),
-    ('frobnicate = 1', ["unknown setting `frobnicate`", "allowed are", "meta_dir", "memory_cap"]),
+    ('frobnicate = 1', ["unknown setting `frobnicate`", "valid settings are", "meta_dir", "memory_cap"]),
     ('capacity = "much"', ["`capacity` must be a size of at least"]),
     ("capacity = -5", ["`capacity` must be"]),
     ('memory_cap = "1MiB"', ["`memory_cap` must be a size of at least 64MiB"]),
@@ -83,10 +83,10 @@ def test_init_writes_settings_and_a_secret_once(tmp_path):
     ('seeds = "192.0.2.1:3901"', ["`seeds` must be a list"]),
     ("data_dirs = []", ["`data_dirs` must be a list of 1 to 16"]),
     ("auto_layout = 1", ["`auto_layout` must be true or false"]),
-    ('upload_expiry = "1s"', ["`upload_expiry` must be a time of at least an hour"]),
+    ('upload_expiry = "1s"', ["`upload_expiry` must be a duration of at least one hour"]),
     ('zone = "a" b', []),
     ("zone = ", []),
-    ('tls_key = "k.pem"', ["`tls_certificate` and `tls_key` go together"]),
+    ('tls_key = "k.pem"', ["`tls_certificate` and `tls_key` must be set together"]),
 ])
 def test_a_wrong_setting_is_named_with_file_line_and_what_is_allowed(tmp_path, line, said):
     config = tmp_path / "covey.toml"
@@ -105,12 +105,12 @@ def test_no_settings_and_no_node(tmp_path):
     expect(covey("user", "policy", "put", "alice", "holidays", "--file", tmp_path), USAGE, "cannot read")
     expect(covey("init", "--dir", tmp_path, "--name", "x"), DONE)
     for command in (["status"], ["key", "list"], ["bucket", "list"], ["invite"], ["layout", "show"], ["node", "list"]):
-        expect(covey("--config", tmp_path / "covey.toml", *command), NO_NODE, "no node answers", "covey serve")
+        expect(covey("--config", tmp_path / "covey.toml", *command), NO_NODE, "cannot connect to the node", "covey serve")
 
 
 def test_status_says_what_is_wrong_and_what_to_do(cluster):
-    expect(cluster.covey(1, "status"), DONE, "healthy: any one of 3 nodes may fail", "node1 *", "zone2", "alive",
-           "256 partitions")
+    expect(cluster.covey(1, "status"), DONE, "healthy: 3 nodes, tolerates 1 failure", "node1 *", "zone2", "online")
+    expect(cluster.covey(1, "status", "--verbose"), DONE, "256 partitions")
     shown = parsed(cluster.covey(2, "status", "--json"))
     assert shown["healthy"] and shown["copies_to_repair"] == 0 and shown["region"] == "us-east-1"
     assert shown["layout"]["copies"] == 3 and not shown["layout"]["changing"]
@@ -120,15 +120,15 @@ def test_status_says_what_is_wrong_and_what_to_do(cluster):
                for node in shown["nodes"])
     cluster.kill(3)
     wait_until("status sees the loss", lambda: cluster.covey(1, "status").returncode == REFUSED)
-    expect(cluster.covey(1, "status"), REFUSED, "degraded: 1 of 3 nodes down", "node node3 (zone zone3", "next:",
-           "systemctl restart covey", "covey node remove node3")
+    said = unwrapped(expect(cluster.covey(1, "status"), REFUSED, "degraded: 1 of 3 nodes unreachable", "node node3 (zone zone3", "next:").stdout)
+    assert "systemctl restart covey" in said and "covey node remove node3" in said, said
     down = wait_until("the node is named", lambda: cluster.problems(1).get("node-down"))
     assert down["severity"] == "broken" and down["node"] == "node3" and down["since_ms"] > 0, down
-    wait_until("the log says so", lambda: "node node3 (zone zone3, " in cluster.log(1) and "does not answer" in cluster.log(1))
+    wait_until("the log says so", lambda: "node node3 (zone zone3, " in cluster.log(1) and "is not responding" in cluster.log(1))
     assert not json.loads(cluster.covey(1, "status", "--json").stdout)["healthy"]
-    expect(cluster.covey(3, "status"), NO_NODE, "no node answers")
+    expect(cluster.covey(3, "status"), NO_NODE, "cannot connect to the node")
     cluster.heal()
-    wait_until("the log says that it is back", lambda: " is back after " in cluster.log(1))
+    wait_until("the log says that it is back", lambda: " is responding again after " in cluster.log(1))
     wait_until("only notes are left", lambda: all(problem["severity"] == "note" for problem in cluster.status(1)["problems"]))
 
 
@@ -149,7 +149,7 @@ def test_status_watch_shows_it_again_and_again(cluster):
         while seen < 3:
             line = watch.stdout.readline()
             assert line, "it ended"
-            seen += "healthy: any one of 3 nodes may fail" in line
+            seen += "healthy: 3 nodes, tolerates 1 failure" in line
     finally:
         watch.terminate()
         watch.wait()
@@ -165,7 +165,7 @@ def test_lists_of_nodes_and_layout(cluster):
 
 
 def test_keys(cluster):
-    text = expect(cluster.covey(1, "key", "create", "--name", "by hand"), DONE, "access key", "not shown again").stdout
+    text = expect(cluster.covey(1, "key", "create", "--name", "by hand"), DONE, "access key", "will not be shown again").stdout
     fields = dict(line.split(None, 2)[1:] for line in text.splitlines()[:2])
     access, secret = text.split()[2], text.split()[5]
     assert fields["key"] == secret or access.startswith("CV")
@@ -276,7 +276,7 @@ def test_buckets_and_grants(cluster):
     allow("--read")
     wait_until("the grant is known", lambda: theirs.get_object(Bucket="granted", Key="k"))
     may(True, False, False)
-    expect(cluster.covey(1, "bucket", "show", "granted"), DONE, "guest", "may read")
+    expect(cluster.covey(1, "bucket", "show", "granted"), DONE, "granted to guest", "): read")
     allow("--write")
     wait_until("reading ended", lambda: cannot_read(theirs))
     may(False, True, False)

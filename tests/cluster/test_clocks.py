@@ -7,7 +7,7 @@ import time
 import pytest
 from botocore.exceptions import ClientError
 
-from local import TREE, LocalCluster, running, status_of, wait_until
+from local import TREE, LocalCluster, running, status_of, unwrapped, wait_until
 
 pytestmark = pytest.mark.long
 OFF_S = 84 * 3600
@@ -87,11 +87,11 @@ def test_clocks_in_1970_have_no_vote(cluster, bucket):
     for client in cluster.clients():
         client.put_object(Bucket=bucket, Key="k", Body=b"v")
         assert abs(client.head_object(Bucket=bucket, Key="k")["LastModified"].timestamp() - time.time()) < 600
-    findings = cluster.covey(1, "doctor").stdout
-    assert "node2 shows an impossible date" in findings and "ahead of the others" not in findings
+    findings = unwrapped(cluster.covey(1, "doctor").stdout)
+    assert "node2 reports an implausible date" in findings and "ahead of the other nodes" not in findings
 
     restart(cluster, 1, back_to_1970)
-    wait_until("status says that node 1 has no time", lambda: "impossible date" in cluster.status(2)["summary"])
+    wait_until("status says that node 1 has no time", lambda: "implausible date" in cluster.status(2)["summary"])
     assert refuses(cluster.client(1)) and not cluster.status(2)["healthy"]
     for k in cluster.nodes:
         restart(cluster, k, 0)

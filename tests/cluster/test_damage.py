@@ -11,14 +11,14 @@ import time
 
 import pytest
 
-from local import LONG, wait_until
+from local import LONG, unwrapped, wait_until
 from process import BINARY
 from test_amnesia import check, folder, ids, node_id, replaced, stop, write
 
 pytestmark = pytest.mark.long
 PAGE = 4096
 DAMAGED = "its metadata was damaged"
-AS_READ = "its pages are checked as they are read"
+AS_READ = "pages are verified when they are read"
 KINDS = ["flips", "hidden rows", "journal"]
 
 
@@ -89,7 +89,7 @@ def reborn(cluster, k, old, before):
     wait_until(f"node {k} gives its metadata up", lambda: len(set_aside(cluster, k)) > before)
     replaced(cluster, k, old)
     assert DAMAGED in cluster.log(k)
-    assert DAMAGED in cluster.covey(k, "status").stdout
+    assert DAMAGED in unwrapped(cluster.covey(k, "status").stdout)
     return set_aside(cluster, k)[-1]
 
 
@@ -205,9 +205,9 @@ def test_two_damaged_nodes_give_nothing_up(cluster, bucket):
         older(cluster, k)
         shutil.copyfile(lmdb(cluster, k), lmdb(cluster, k) + ".sound")
         hide_rows(lmdb(cluster, k))
-        asked = cluster.log(k).count("It asks the other nodes")
+        asked = cluster.log(k).count("Checking whether the other nodes can refill it")
         launch(cluster, k)
-        wait_until(f"node {k} asks", lambda k=k, asked=asked: cluster.log(k).count("It asks the other nodes") > asked)
+        wait_until(f"node {k} asks", lambda k=k, asked=asked: cluster.log(k).count("Checking whether the other nodes can refill it") > asked)
     time.sleep(3)
     assert {k: len(set_aside(cluster, k)) for k in (2, 3)} == count
     # One of the two is put in order: with it, a majority refills the other.
@@ -241,8 +241,8 @@ def test_a_failing_disk_ends_it(cluster, bucket):
     before = len(set_aside(cluster, 2))
     with pytest.raises(AssertionError):
         cluster.start(2)
-    assert "its disk or memory is failing" in cluster.log(2)
-    assert "its disk or memory is failing" in cluster.covey(2, "status").stderr
+    assert "a failing disk or memory" in cluster.log(2)
+    assert "a failing disk or memory" in cluster.covey(2, "status").stderr
     assert len(set_aside(cluster, 2)) == before and os.path.exists(lmdb(cluster, 2))
     for path in aside:
         shutil.rmtree(path)

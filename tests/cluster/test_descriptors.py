@@ -65,7 +65,7 @@ def test_no_free_descriptor_is_overload_and_no_disk_failure(node):
         for number in range(100):  # until the next segment is needed
             node.s3.put_object(Bucket="data", Key=str(number), Body=bytes(100_000))
     assert status_of(refused.value) == 503
-    wait_until("the log reports it", lambda: "short of file descriptors" in node.log())
+    wait_until("the log reports it", lambda: "running out of file descriptors" in node.log())
     resource.prlimit(node.process.pid, resource.RLIMIT_NOFILE, (LIMIT, LIMIT))
     served(node.s3.put_object, Bucket="data", Key="after", Body=bytes(5 << 20))
     assert node.s3.get_object(Bucket="data", Key="before")["Body"].read() == SEGMENT[1 << 21:]

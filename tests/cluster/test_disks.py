@@ -138,13 +138,13 @@ def test_no_box_may_go_while_another_lacks_its_share_of_coded_objects(three):
     wait_until("node 2 says what it lacks", lambda: {"disk-missing", "blocks-missing"} <= set(three.problems(1)))
     told = shelf.check(3)
     assert not told["safe"] and told["without_blocks"] > 0 and told["without_quorum"] == 0
-    assert "could become unreadable: node node2 lacks blocks" in told["reasons"][0]
-    assert three.status(1)["summary"].startswith("not healthy: node node2: the data folder")
-    wait_until("it says why", lambda: "a data folder is missing" in three.problems(1)["blocks-missing"]["means"])
+    assert "could become unreadable: node node2 is missing blocks" in told["reasons"][0]
+    assert three.status(1)["summary"].startswith("not healthy: node node2: cannot read data directory")
+    wait_until("it says why", lambda: "a data directory is missing" in three.problems(1)["blocks-missing"]["means"])
     assert shelf.check(2)["safe"] and shelf.reads_all(2)
     three.kill(3)
     shown = wait_until("node 3 is missed", lambda: (now := three.status(1))["summary"].startswith("degraded") and now)
-    assert "everything is served" not in shown["summary"] and not shown["serves_all"]
+    assert "all data is available" not in shown["summary"] and not shown["serves_all"]
     three.start(3)
 
     # It starts with an empty slow disk. The first yes has to be true.
@@ -172,7 +172,7 @@ def test_a_full_box_beside_one_that_is_away_refuses_uploads_in_the_headline(new_
     assert not told["safe"] and told["without_uploads"] == 256
     cluster.kill(2)
     shown = wait_until("node 2 is missed", lambda: (now := cluster.status(1))["summary"].startswith("degraded") and now)
-    assert shown["summary"].endswith("; uploads of more than 4 KiB are refused for all keys")
+    assert shown["summary"].endswith("; uploads larger than 4 KiB are rejected for all keys")
     assert cluster.refusal(1)
 
 
@@ -241,6 +241,6 @@ def test_a_job_that_keeps_failing_is_a_problem(one):
     os.rename(usb, usb + ".away")
     assert one.covey(1, "class", "set", "GLACIER_IR", "--slow").returncode == 0
     problem = wait_until("it is a problem", lambda: one.problems(1).get("job-failing"), 300, pause=1)
-    assert "the job classes keeps failing" in problem["what"] and time.monotonic() - began > 60
+    assert "job classes keeps failing" in problem["what"] and time.monotonic() - began > 60
     os.rename(usb + ".away", usb)
     wait_until("it is over", lambda: "job-failing" not in one.problems(1), pause=1)

@@ -9,7 +9,7 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 
 from load import Load
-from local import served, wait_until
+from local import served, unwrapped, wait_until
 from process import OwnNode, set_lines
 
 pytestmark = pytest.mark.extended
@@ -74,16 +74,16 @@ def test_a_class_is_coded_and_becomes_copies_again(coded):
     body = coded.put("before", 34 * MIB, StorageClass="STANDARD_IA")
     before = coded.s3.head_object(Bucket="cold", Key="before")
     coded.run("class", "pause")
-    assert "lost when a second box" in coded.run("class", "set", "standard_ia", "--coded")
-    assert "new objects get the class STANDARD_IA" in coded.run("class", "default", "cold", "STANDARD_IA")
+    assert "lost if a second node" in coded.run("class", "set", "standard_ia", "--coded")
+    assert "default storage class: STANDARD_IA" in coded.run("class", "default", "cold", "STANDARD_IA")
     coded.put("after", 34 * MIB)
     coded.run("class", "set", "STANDARD_IA", "--coded")  # a change makes every node count at once
-    wait_until("the status says what is left", lambda: "coding is still to free" in cluster.covey(2, "status").stdout)
+    wait_until("the status says what is left", lambda: "pending erasure coding will free" in cluster.covey(2, "status").stdout)
     coded.wait_factor(3, 3.01)
     coded.run("class", "resume")
     coded.wait_factor(1.5, 1.52)
-    wait_until("the status says what is coded", lambda: "the loss of two boxes would take" in cluster.covey(2, "status").stdout)
-    assert "freed by coding" in cluster.covey(3, "status", "--jobs").stdout
+    wait_until("the status says what is coded", lambda: "losing two nodes would destroy" in unwrapped(cluster.covey(2, "status").stdout))
+    assert "freed by erasure coding" in cluster.covey(3, "status", "--jobs").stdout
     after = coded.s3.head_object(Bucket="cold", Key="before")
     assert all(before[name] == after[name] for name in ("ETag", "LastModified", "StorageClass"))
     assert [one["StorageClass"] for one in coded.s3.list_objects_v2(Bucket="cold")["Contents"]] == ["STANDARD_IA"] * 2
@@ -101,8 +101,8 @@ def test_a_class_is_coded_and_becomes_copies_again(coded):
 
 
 def test_wrong_words_change_nothing(coded):
-    for words, said in ((["set", "GLACIER", "--coded"], "there are REDUCED_REDUNDANCY, STANDARD"), (["set", "STANDARD"], "is missing"),
-                        (["set", "STANDARD", "--coded", "--copies"], "not both"), (["default", "nothing", "STANDARD_IA"], "bucket nothing")):
+    for words, said in ((["set", "GLACIER", "--coded"], "valid classes are REDUCED_REDUNDANCY, STANDARD"), (["set", "STANDARD"], "is required"),
+                        (["set", "STANDARD", "--coded", "--copies"], "cannot be used together"), (["default", "nothing", "STANDARD_IA"], "bucket nothing")):
         done = coded.cluster.covey(1, "class", *words)
         assert done.returncode != 0 and said in done.stderr, done.stderr
     assert not any(one["coded"] or one["slow"] for one in json.loads(coded.run("class", "list", "--json"))["classes"])
@@ -205,7 +205,7 @@ def test_one_box_that_is_left_names_the_coded_objects_as_lost_and_goes_on(coded)
     coded.put("copies", 5 * MIB)
     wait_until("node 1 has its copy", lambda: cluster.metrics(1)["block_used_bytes"] > 39 * MIB)
     cluster.kill(2, 3)
-    wait_until("the plan names the loss", lambda: "! all coded objects in 256 of 256" in cluster.covey(1, "recover", "node2", "node3").stdout, pause=1)
+    wait_until("the plan names the loss", lambda: "! all erasure-coded objects in 256 of 256" in cluster.covey(1, "recover", "node2", "node3").stdout, pause=1)
     wait_until("the cluster is recovered", lambda: cluster.covey(1, "recover", "node2", "node3", "--accept-loss").returncode == 0, pause=1)
     cluster.add("zone2")
     cluster.add("zone3")
@@ -237,7 +237,7 @@ def test_a_slow_class_moves_to_the_slow_folder(tmp_path):
         assert slow_bytes() == 0
         assert node.covey("class", "set", "GLACIER_IR", "--slow").returncode == 0
         wait_until("the body has moved", lambda: 3 * MIB < slow_bytes() < 3 * MIB + 100_000)
-        assert "slow disks 3.0 MiB used" in node.covey("status").stdout
+        assert "slow disks 3.0 MiB used" in unwrapped(node.covey("status").stdout)
         assert s3.get_object(Bucket="tiers", Key="cold")["Body"].read() == body[:3 * MIB]
 
 

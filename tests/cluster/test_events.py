@@ -300,14 +300,14 @@ def test_a_full_backlog_drops_the_oldest_events_and_says_so(cluster, bucket, tar
     try:
         keys = put(cluster, bucket, [f"{i:04}-" + "x" * 1000 for i in range(2000)])
         [problem] = target.problem("events-dropped")
-        assert "LOST" in problem["what"] and cluster.covey(1, "status").returncode == 0
+        assert "has lost events" in problem["what"] and cluster.covey(1, "status").returncode == 0
         wait_until("the backlog fits", lambda: all(cluster.metrics(k)["event_backlog_bytes"] <= 1 << 20 for k in cluster.nodes))
     finally:
         set_backlog(cluster, "1GiB")
     target.hook.away = False
     wait_until("each event has come or is counted", lambda: len(target.hook.keys()) + target.shown()["dropped"] >= len(keys))
     assert keys[-1] in target.hook.keys() and len(target.hook.keys()) < len(keys)
-    wait_until("a log says so", lambda: any("LOST EVENTS" in cluster.log(k) for k in cluster.nodes))
+    wait_until("a log says so", lambda: any("has lost events" in cluster.log(k) for k in cluster.nodes))
     ask(cluster, "event", "forget", target.name, "--yes")
     wait_until("the warning ends", lambda: not target.problems())
 

@@ -83,7 +83,7 @@ def problem(cluster, kind):
 def test_without_the_service_a_key_serves_for_its_time(cluster, service, filled, how):
     service.die() if how == "dies" else service.answers.clear()
     said = wait_until("a key has had its time", lambda: refusal(cluster, BRIEF, filled))
-    assert "'photos' does not answer" in said
+    assert "'photos' is not responding" in said
     with pytest.raises(botocore.exceptions.ClientError) as e:
         cluster.client(BRIEF, timeout=60).put_object(Bucket=filled, Key="new", Body=b"x", **PHOTOS)
     assert status_of(e.value) == 503
@@ -103,7 +103,7 @@ def test_without_the_service_a_key_serves_for_its_time(cluster, service, filled,
 def test_a_service_that_refuses_is_told_apart(cluster, service, filled):
     service.refuses = True
     said = wait_until("a key has had its time", lambda: refusal(cluster, BRIEF, filled))
-    assert "does not open the encryption key 'photos'" in said
+    assert "failed to decrypt the encryption key 'photos'" in said
     told = problem(cluster, "kms-refuses")
     assert "permission denied" in told["what"] and "token" in told["what"]
     refused = cluster.covey(BRIEF, "kms", "rotate", "photos")
@@ -166,7 +166,7 @@ def test_a_token_is_renewed_although_no_key_is_in_use_and_who_cannot_is_told(tmp
             assert "vault write -f team/transit/keys/holidays" in unknown.stderr
             service.engine = "elsewhere"
             lost = node.covey("kms", "create", "photos", "--external")
-            assert lost.returncode != 0 and "with the path at which it is enabled" in lost.stderr
+            assert lost.returncode != 0 and "including its mount path" in lost.stderr
         finally:
             service.close()
 
@@ -184,7 +184,7 @@ def test_a_standby_leads_to_the_active_node(tmp_path):
             assert s3.get_object(Bucket="bbb", Key="photo")["Body"].read() == WORD
             active.active = standby  # in a circle: nobody is active
             refused = node.covey("kms", "rotate", "photos")
-            assert refused.returncode != 0 and "answers 307" in refused.stderr and "backup" not in refused.stderr
+            assert refused.returncode != 0 and "returned status 307" in refused.stderr and "backup" not in refused.stderr
         finally:
             active.close()
             standby.close()

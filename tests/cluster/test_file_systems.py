@@ -42,7 +42,7 @@ def test_a_disk_formatted_for_windows(tmp_path, make, mount, lacks):
         run(*make, device)
         disk = stack.enter_context(mounted(tmp_path / "disk", *mount, device))
         done = covey("init", "--dir", disk / "store")
-        assert done.returncode == 1 and f"at {disk}) that has no {lacks}" in done.stderr and "--data-dir" in done.stderr
+        assert done.returncode == 1 and f"at {disk}) that does not support {lacks}" in done.stderr and "--data-dir" in done.stderr
         assert list((disk / "store").iterdir()) == []
 
         with OwnNode(tmp_path / "node", made=("init", "--data-dir", disk / "data"), broadcast="false") as node:
@@ -61,7 +61,7 @@ def test_mergerfs(tmp_path):
     command = ("mergerfs", "-o", "minfreespace=1M", tmp_path / "branch", "-o")
     with mounted(tmp_path / "pool", *command, "cache.files=off") as pool, FolderNode(pool / "store") as node:
         status, said = node.refused()
-        assert status == 1 and "cannot map files into memory" in said, said
+        assert status == 1 and "does not support memory-mapped files" in said, said
     with mounted(pool, *command, re.search(r"cache.files=\S+", said)[0]), FolderNode(pool / "store") as node:
         node.start("--bucket", "photos").client().put_object(Bucket="photos", Key="cat", Body=b"cat")
 
@@ -78,7 +78,7 @@ def test_a_start_after_one_as_root(created_by_root):
         node.start("--bucket", "photos").client().put_object(Bucket="photos", Key="cat", Body=body)
         node.stop()
         status, said = node.refused(**as_user)
-        assert status == 1 and "belongs to root, but this node runs as user 65534" in said, said
+        assert status == 1 and "is owned by root, but this node is running as user 65534" in said, said
         run("sh", "-c", re.search(r"sudo (chown .*)", said)[1])
         assert node.start(**as_user).client().get_object(Bucket="photos", Key="cat")["Body"].read() == body
 
@@ -99,6 +99,6 @@ def test_doctor_warns_of_a_usb_disk_that_gets_no_flushes(tmp_path, bus, cache, w
     assert covey("init", "--dir", tmp_path / "node").returncode == 0
     mocked = ("unshare", "--mount", "--net", "sh", "-c", 'mount --bind "$0" /sys && exec "$@"', sysfs)
     findings = json.loads(covey("--config", tmp_path / "node", "doctor", "--json", wrapper=mocked).stdout)["findings"]
-    syncs = [one for one in findings if "a sync takes" in one["what"]]
+    syncs = [one for one in findings if "sync latency" in one["what"]]
     assert [one["verdict"] for one in syncs if "/sys/block/sdx/" in one["mend"]] == ["warning"] * warns
     assert syncs and not (warns and any(one["verdict"] == "fine" for one in syncs))

@@ -127,4 +127,4 @@ def test_a_disk_on_which_the_metadata_cannot_grow_by_half_is_reported_early(new_
     assert "disk-nearly-full" not in made.problems(1)
     fill(os.path.join(made.dir, "node1", "meta"), 6 << 20)  # 98 % are used
     warning = wait_until("the disk is reported", lambda: made.problems(1).get("disk-nearly-full"))
-    assert "cannot grow by another half" in warning["means"]
+    assert "not enough space for the metadata to grow by 50" in warning["means"]

@@ -2,13 +2,14 @@
 import json
 import pathlib
 import random
+import re
 import shutil
 import time
 
 import pytest
 from botocore.exceptions import ClientError
 
-from local import served, status_of, wait_until
+from local import served, status_of, unwrapped, wait_until
 from process import OwnNode, covey
 
 pytestmark = pytest.mark.extended
@@ -77,7 +78,7 @@ def test_a_second_pass_fetches_nothing(cluster, bucket, gateway):
     gateway.s3.put_object(Bucket=bucket, Key="result", Body=b"r" * MIB)
     assert cluster.client(3).get_object(Bucket=bucket, Key="result")["Body"].read() == b"r" * MIB
     assert figure(gateway, "block_used_bytes") == 0
-    assert f"gateway {gateway.name}: its cache holds" in cluster.covey(1, "status").stdout
+    assert re.search(rf"Cache .*{gateway.name}: \S+ \S+ used of", unwrapped(cluster.covey(1, "status").stdout))
 
 
 @pytest.mark.long
@@ -121,11 +122,11 @@ def test_it_may_be_off(cluster, gateway, tmp_path):
     gateway.process.kill()
     wait_until("gossip knows", lambda: seen(cluster, gateway.name)["state"] == "dead")
     status = cluster.status(1)
-    assert status["summary"] == "healthy: any one of 3 nodes may fail" and status["problems"] == []
-    assert "off, gateway" in cluster.covey(1, "status").stdout
+    assert status["summary"] == "healthy: 3 nodes, tolerates 1 failure" and status["problems"] == []
+    assert re.search(r"unreachable( for [^,\n]+)?, gateway", cluster.covey(1, "status").stdout)
     assert cluster.covey(1, "status", "--network").returncode == 0
     namesake = covey("join", token(cluster), "--gateway", "--dir", tmp_path / "other", "--name", gateway.name)
-    assert namesake.returncode == 1 and "another box of the cluster is called" in namesake.stderr
+    assert namesake.returncode == 1 and "the cluster already has a node named" in namesake.stderr
     done = cluster.covey(1, "node", "remove", gateway.name)
     assert done.stdout == f"{gateway.name} was removed\n", done
     assert not seen(cluster, gateway.name)
@@ -143,7 +144,7 @@ def test_it_never_votes_and_never_has_the_only_copy(cluster, bucket, gateway):
                 gateway.s3.put_object(Bucket=name, Key="alone", Body=body)
             assert status_of(refused.value) == 503
         advice = " ".join(json.loads(gateway.covey("status", "--json").stdout)["next"])
-        assert "link of this gateway" in advice and "recover" not in advice and "restart" not in advice
+        assert "network connection of this gateway" in advice and "recover" not in advice and "restart" not in advice
 
 
 def secret_of(folder):
@@ -153,7 +154,7 @@ def secret_of(folder):
 def rotate(cluster, names=""):
     before = secret_of(f"{cluster.dir}/node1")
     done = cluster.covey(1, "secret", "rotate", timeout=120)
-    assert done.returncode == 0 and "need a new invitation" not in done.stderr and names in done.stderr, done
+    assert done.returncode == 0 and "must be invited again" not in done.stderr and names in done.stderr, done
     wait_until("all have settled", lambda: all(len(secret_of(f"{cluster.dir}/node{k}").split()) == 1 for k in cluster.nodes))
     after = secret_of(f"{cluster.dir}/node1")
     assert after != before
@@ -188,8 +189,8 @@ def test_it_follows_rotations_until_it_is_removed(cluster, bucket, gateway):
 
 
 @pytest.mark.parametrize(("options", "text"), [
-    (["--cache", "cache", "1GB"], "add --gateway"),
-    (["--gateway", "--cache", "1GB", "cache"], "a folder and a size"),
+    (["--cache", "cache", "1GB"], "requires --gateway"),
+    (["--gateway", "--cache", "1GB", "cache"], "a directory and a size"),
     (["--gateway", "--cache", "cache", "1kB"], "at least 16MiB"),
     (["--gateway", "--cache", "cache"], "--cache"),
     (["--gateway", "--arbiter"], "--arbiter")])

@@ -58,5 +58,5 @@ def test_a_join_that_runs_out_of_space_gives_way_to_a_replacement(three):
     three.add("zone3")
     fill_disk_of_node4(three, 10 * MIB)  # which the node notices only after half a minute
     three.start_together([1, 3])
-    wait_until("the join is held up", lambda: "no-space-to-join" in (told := three.problems(1)) or "room" in told.get("layout-change", {}).get("what", ""))
+    wait_until("the join is held up", lambda: "no-space-to-join" in (told := three.problems(1)) or "waiting for free space" in told.get("layout-change", {}).get("what", ""))
     replace_node2(three)

@@ -95,7 +95,7 @@ def test_another_clusters_secret_damages_nothing(cluster, bucket, tmp_path):
         with open(tmp_path / "alone" / "secret", "w", opener=lambda name, flags: os.open(name, flags, 0o600)) as f:
             f.write("ab" * 32 + "\n")
         node.launch()
-        assert node.process.wait(60) == 1 and "Put that one back" in node.log()
+        assert node.process.wait(60) == 1 and "Restore that secret from a backup" in node.log()
         os.rename(tmp_path / "right", tmp_path / "alone" / "secret")
         node.start()
         assert node.client(key).get_object(Bucket="photos", Key="k")["Body"].read() == b"text"
@@ -125,7 +125,7 @@ def test_a_secret_that_the_disk_does_not_tell(tmp_path, monkeypatch):
         assert node.stop() == 0
         (credentials / "covey").write_text("the key of some other box\n")
         node.launch()
-        assert node.process.wait(60) == 1 and "was sealed by another key" in node.log()
+        assert node.process.wait(60) == 1 and "cannot be decrypted with the key from" in node.log()
         # From a backup.
         file.write_text(fresh)
         node.start()

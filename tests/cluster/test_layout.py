@@ -96,12 +96,12 @@ def test_grow_and_shrink_under_load(grown):
     everything_is_there(cluster, [1, 2, 3, 4])
     wait_until("the nodes that left hand over nothing any more",
                lambda: all(n["partitions_to_hand_over"] == 0 for n in cluster.status(1)["nodes"])
-               and cluster.covey(1, "status").stdout.count("taken out, holds no data") == 2, seconds=180)
+               and cluster.covey(1, "status").stdout.count("removed, empty") == 2, seconds=180)
     cluster.kill(4, 5)
 
     def silent_nodes_are_not_called_empty():
         text = cluster.covey(1, "status").stdout
-        return "taken out" in text and "holds no data" not in text
+        return ", removed" in text and ", empty" not in text
 
     wait_until("status makes no claim about the data of silent nodes", silent_nodes_are_not_called_empty)
     any_one_may_fail(cluster, [1, 2, 3])

@@ -1,5 +1,6 @@
 """Lifecycle rules of a cluster of which nodes die, or have a wrong clock. What rules mean is tested in tests/s3."""
 import json
+import re
 import time
 
 import pytest
@@ -38,7 +39,7 @@ def test_the_other_nodes_go_on_for_one_that_is_dead(cluster, bucket):
     expire(client, bucket, 1)
     wait_until("nothing is left", lambda: not keys(client, bucket))
     said = [job(cluster, k)["doing"] for k in (1, 2)]
-    assert sum(int(text.split(" objects removed")[0]) for text in said) >= 50, said
+    assert sum(int(re.match(r"(\d+) objects? removed", text)[1]) for text in said) >= 50, said
 
 
 def test_a_clock_ten_years_ahead_removes_nothing(cluster, bucket):

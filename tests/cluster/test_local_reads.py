@@ -6,7 +6,7 @@ import pytest
 from botocore import UNSIGNED
 from botocore.exceptions import ClientError
 
-from local import LocalCluster, local_netns, running, served, wait_until
+from local import LocalCluster, local_netns, running, served, unwrapped, wait_until
 from process import BINARY
 from release import built, named
 
@@ -138,7 +138,7 @@ def test_a_site_that_is_cut_off_reads_its_own_copy_where_the_bucket_allows_it(cl
     for bucket in ("registry", "locks"):
         served(writer.create_bucket, Bucket=bucket)
         reader.put_object(Bucket=bucket, Key="key", Body=BLOCK)
-    assert "reads its own copy" in succeeds(cluster, "bucket", "stale-reads", "registry", "on")
+    assert "serves its own copy" in succeeds(cluster, "bucket", "stale-reads", "registry", "on")
     wait_until("it has all copies", lambda: cluster.covey(1, "node", "check", "node1").returncode == 0)
     assert answer(reader.get_object, Bucket="registry", Key="key") == (200, None)
     assert cluster.covey(3, "bucket", "list").returncode == 0  # status knows the setting from here on
@@ -154,7 +154,7 @@ def test_a_site_that_is_cut_off_reads_its_own_copy_where_the_bucket_allows_it(cl
         assert answer(reader.head_bucket, Bucket="registry") == (200, "true")
     reads_are_stale()
     assert cluster.metrics(3)["s3_stale_answers_total"] == 5
-    wait_until("status says so", lambda: "apart from stale reads of bucket registry" in cluster.covey(3, "status").stdout)
+    wait_until("status says so", lambda: "except for stale reads of bucket registry" in unwrapped(cluster.covey(3, "status").stdout))
     nobody = cluster.client(3, signature_version=UNSIGNED)
     assert answer(nobody.get_object, Bucket="registry", Key="later") == (403, "true")
     assert answer(reader.get_object, Bucket="locks", Key="key") == (503, None)
@@ -177,7 +177,7 @@ def test_a_site_that_is_cut_off_reads_its_own_copy_where_the_bucket_allows_it(cl
 
 def test_stale_reads_are_refused_where_they_mean_nothing(cluster):
     succeeds(cluster, "bucket", "create", "cameras", "--key", cluster.env["AWS_ACCESS_KEY_ID"], "--consistency", "available")
-    for arguments, said in ((("cameras", "on"), "reads it already"), (("nowhere", "on"), "no such bucket"), (("cameras", "yes"), "yes")):
+    for arguments, said in ((("cameras", "on"), "can already read it"), (("nowhere", "on"), "no such bucket"), (("cameras", "yes"), "yes")):
         done = cluster.covey(1, "bucket", "stale-reads", *arguments)
         assert done.returncode != 0
         assert said in done.stderr

@@ -153,10 +153,10 @@ def test_trace_shows_requests_of_all_nodes(cluster, bucket):
             show(k, f"seen-{k}")
         assert "other" not in trace.text()
         cluster.kill(3)
-        wait_until("it says that one is silent", lambda: "does not answer" in trace.text())
+        wait_until("it says that one is silent", lambda: "cannot be traced" in trace.text())
         show(2, "seen-later")
         cluster.start(3)
-        wait_until("it says that it is back", lambda: "answers again" in trace.text())
+        wait_until("it says that it is back", lambda: "is being traced again" in trace.text())
         show(3, "seen-again")
 
 
@@ -171,7 +171,7 @@ def test_trace_of_errors(cluster, bucket):
         lines = [json.loads(line) for line in trace.text().splitlines()]
         assert {(line["key"], line["error"], line["access_key"]) for line in lines} == {("bad", "InvalidAccessKeyId", "nobody")}
     wrong = cluster.covey(1, "trace", "--node", "nod2")
-    assert wrong.returncode == 2 and "no node is called nod2" in wrong.stderr
+    assert wrong.returncode == 2 and "unknown node nod2" in wrong.stderr
 
 
 def asked(node_or_cluster, *words):
@@ -205,7 +205,7 @@ def test_who_took_or_deleted_it(cluster, bucket):
                            ("DeleteObject", user, None)]
     assert [one["node"] for one in told["records"]] == ["node1", "node2", "node3", "node1"]
     assert told["records"][1]["times"] == 3 and told["records"][0]["remote"] == "127.0.0.1"
-    assert deeds(who(f"{bucket}/stolen")[1]) == [("CopyObject", user, f"a copy of {bucket}/a/cat")]
+    assert deeds(who(f"{bucket}/stolen")[1]) == [("CopyObject", user, f"copied from {bucket}/a/cat")]
     assert len(who(f"{bucket}/a/")[1]["records"]) == 5
     assert [one["operation"] for one in who(f"{bucket}/a/", "--last", "1")[1]["records"]] == ["DeleteObject"]
     text = cluster.covey(1, "who", f"{bucket}/a/cat")
@@ -215,7 +215,7 @@ def test_who_took_or_deleted_it(cluster, bucket):
     code, told = who(f"{bucket}/a/cat")
     assert code == 1 and [one["node"] for one in told["missing"]] == ["node3"]
     assert ("GetObject", user, f"copied to {bucket}/stolen") not in deeds(told)
-    assert "requests through it are missing" in cluster.covey(1, "who", f"{bucket}/a/cat").stderr
+    assert "requests handled by that node are not shown" in cluster.covey(1, "who", f"{bucket}/a/cat").stderr
     cluster.start(3)
 
 
@@ -233,7 +233,7 @@ def test_what_rules_delete_is_known(tmp_path):
         assert (line["bucket"], line["key"]) == ("photos", "old") and "method" not in line
         assert deeds(asked(lambda *words: node.covey("who", *words), "photos/old")[1])[-1] == ("S3.EXPIRE.OBJECT", None, None)
         copy = wait_for(node, "access.log", operation="CopyObject")
-        assert copy["reason"] == "a copy of photos/source"
+        assert copy["reason"] == "copied from photos/source"
         source = wait_for(node, "access.log", operation="GetObject", key="source")
         assert (source["bytes_out"], source["request_id"]) == (5, copy["request_id"]) and "method" not in source
         assert node.stop() == 0

@@ -8,7 +8,7 @@ import random
 import pytest
 from botocore.exceptions import ClientError
 
-from local import LocalCluster, running, status_of, wait_until
+from local import LocalCluster, running, status_of, unwrapped, wait_until
 
 pytestmark = pytest.mark.long
 BODY = 300_000
@@ -78,7 +78,7 @@ def test_lost_data_are_an_error_and_said_by_name(cluster, bucket):
         wait_until(f"node {k} names both", lambda k=k: lost(cluster, k) == {(bucket, "photos/lost"), (bucket, "copy")})
         shown = cluster.covey(k, "status")
         assert shown.returncode != 0
-        assert "data lost: 2 objects" in shown.stdout and f"in bucket {bucket}: copy, photos/lost" in shown.stdout
+        assert "data lost: 2 objects" in shown.stdout and f"in bucket {bucket}: copy, photos/lost" in unwrapped(shown.stdout)
     assert max(cluster.metrics(k)["lost_objects"] for k in cluster.nodes) == 2
 
     body = put(cluster, bucket, "photos/lost", 3)

@@ -52,7 +52,7 @@ def test_the_file_shrinks_after_a_mass_delete(cluster, bucket):
 
     wait_until("the file has shrunk", writes_and_has_shrunk, seconds=600, pause=5)
     print(f"from {full >> 20} to {os.path.getsize(file) >> 20} MiB")
-    wait_until("the old file is closed", lambda: "was compacted" in cluster.log(1))
+    wait_until("the old file is closed", lambda: "compacted the metadata file" in cluster.log(1))
     folder = f"/proc/{cluster.pid(1)}/map_files"
     assert "meta.mdb (deleted)" not in " ".join(os.path.realpath(os.path.join(folder, name)) for name in os.listdir(folder))
     cluster.kill(1)

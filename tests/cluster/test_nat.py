@@ -9,7 +9,7 @@ import time
 import pytest
 
 from history import Clients
-from local import local_netns
+from local import local_netns, unwrapped
 from process import set_lines
 from release import built, named
 
@@ -18,7 +18,7 @@ from lab import ACCESS_KEY, COVEY, SECRET
 from nat_lab import FirstBox, NatLab
 
 pytestmark = pytest.mark.skipif(bool(local_netns.missing()), reason="there are no network namespaces")
-RELAY_WARNING = "box1 and box2 reach each other only through node box0"
+RELAY_WARNING = "box1 and box2 can reach each other only through node box0"
 
 
 class Recorder(Clients):
@@ -86,10 +86,10 @@ def exchange(lab):
 def assert_relay_is_needed(lab):
     for site in lab.sites:
         lab.wait("status warns", lambda site=site: (problem(lab, site, "only-relay") or {}).get("what") == RELAY_WARNING)
-        assert "any one of" not in lab.status(site)["summary"]
+        assert "tolerates 1 failure" not in lab.status(site)["summary"]
     check = lab.covey(1, "node", "check", "box0")
     assert check.returncode != 0
-    assert "box1, box2 would have no path to a majority" in check.stdout
+    assert "box1, box2 would be unable to reach a majority" in check.stdout
     lab.wait("a box behind NAT may go", lambda: lab.covey(0, "node", "check", "box1").returncode == 0)
 
 
@@ -99,9 +99,9 @@ def test_two_sites_behind_nat_join_and_serve():
         assert ways(lab) == {"01": ("reverse", "direct"), "02": ("reverse", "direct"), "12": ("relayed", "relayed")}
         assert_relay_is_needed(lab)
         table = lab.covey(2, "status", "--network").stdout
-        assert "direct, box1 dials" in table
+        assert "direct, opened by box1" in table
         assert "relayed by box0" in table
-        assert "BAD  ports" not in lab.covey(0, "doctor").stdout
+        assert "error: ports" not in unwrapped(lab.covey(0, "doctor").stdout)
 
 
 @pytest.mark.long
@@ -196,7 +196,7 @@ def test_a_forwarded_port_is_noticed_and_ends_the_warning():
         assert_relay_is_needed(lab)
         lab.forward_ports(1)
         lab.wait("no path is relayed", lambda: ways(lab)["12"] == ("reverse", "direct"), within_s=600)
-        lab.wait("status says so", lambda: lab.status(2)["summary"] == "healthy: any one of 3 nodes may fail")
+        lab.wait("status says so", lambda: lab.status(2)["summary"] == "healthy: 3 nodes, tolerates 1 failure")
         lab.kill(0)
         trials.put(lab, 2, "without", b"x" * 100_000)
         assert trials.get(lab, 1, "without") == b"x" * 100_000
@@ -218,7 +218,7 @@ def test_ipv6_alone_needs_no_setting():
     with NatLab(behind_nat=(), ipv6=True) as lab:
         exchange(lab)
         assert set(ways(lab).values()) == {("direct", "direct")}
-        assert lab.status(1)["summary"] == "healthy: any one of 3 nodes may fail"
+        assert lab.status(1)["summary"] == "healthy: 3 nodes, tolerates 1 failure"
         with lab.inside(1):
             s3 = lab.client(endpoint=f"http://[{lab.public}]:3900")
             assert len(s3.get_object(Bucket=lab.bucket, Key="from2")["Body"].read()) == 1_500_000
@@ -230,7 +230,7 @@ def test_join_refuses_a_box_that_could_never_serve(port):
     with FirstBox(0, firewall=f"tcp dport {port} drop;") as lab:
         done = lab.join(1, 0)
         assert done.returncode == 1
-        assert f"needs TCP port {port} there" in done.stderr
+        assert f"reach TCP port {port} on the remote node" in done.stderr
         assert list(lab.home(1).iterdir()) == []
         lab.firewall(0, "")
         assert lab.join(1, 0).returncode == 0

@@ -176,13 +176,13 @@ def test_certificates_in_subdirectories_are_reported(node, tmp_path):
         certificate(folder, "public")[1].rename(folder / "private.key")
     node.launch("--certs-dir", certs)
     wait_until("it serves", lambda: "endpoint    https://" in node.said())
-    assert re.findall(r"! the certificates? in (\S+) \w+ not (\w+)", node.said()) == [(f"{certs}/CAs", "trusted"), (f"{certs}/s3.example.net", "served")]
+    assert re.findall(r"! the certificates? in (\S+) \w+ (not trusted|ignored)", node.said()) == [(f"{certs}/CAs", "not trusted"), (f"{certs}/s3.example.net", "ignored")]
 
 
 @pytest.mark.parametrize("options,env,word", [
     (("--bucket", "No_Name"), ROOT, "No_Name"), ((), ROOT | {"COVEY_SECRET_KEY": "short"}, "8 to 128"),
     ((), {"COVEY_ACCESS_KEY": "alone"}, "COVEY_SECRET_KEY"), ((), {"MINIO_ROOT_USER_FILE": "/no/such/file"}, "MINIO_ROOT_USER_FILE"),
-    (("--console-address", "nowhere"), ROOT, "--console-address"), (("/second/disk",), ROOT, "one folder"),
+    (("--console-address", "nowhere"), ROOT, "--console-address"), (("/second/disk",), ROOT, "one directory"),
     ((), {"COVEY_SEEDS": "127.0.0.1:1"}, "COVEY_CLUSTER_SECRET"), ((), {"MINIO_REGION": "no region"}, "region")])
 def test_bad_input_leaves_no_store(node, options, env, word):
     status, said = node.refused(*options, env=env)
@@ -201,7 +201,7 @@ def test_as_minio(node, tmp_path):
     (tmp_path / "server").symlink_to(BINARY)
     Path(node.folder, "made-by-mkdir").mkdir(parents=True)
     node.start("--quiet", command=(tmp_path / "server",), env={"MINIO_DOMAIN": "minio.test", "MINIO_KMS_SECRET_KEY": "k:its-value"})
-    assert "does not use MINIO_KMS_SECRET_KEY" in node.said() and "its-value" not in node.said() and "everybody knows" in node.said()
+    assert "ignores MINIO_KMS_SECRET_KEY" in node.said() and "its-value" not in node.said() and "everybody knows" in node.said()
     s3 = node.client("minioadmin", "minioadmin", region_name="eu-central-1")
     s3.create_bucket(Bucket="elsewhere", CreateBucketConfiguration={"LocationConstraint": "eu-central-1"})
     assert buckets(s3) == ["elsewhere", "made-by-mkdir"]

@@ -61,9 +61,9 @@ def test_a_webhook_uses_the_proxy_unless_it_is_exempt(tmp_path, address, proxy, 
     url, log = proxy
     with OwnNode(tmp_path / "node") as node, contextlib.closing(Hook(address)) as far, contextlib.closing(Hook()) as near:
         start(node, http_proxy=url, no_proxy=f"{address}/24" if exempt else "")
-        assert "took the test event" in try_webhook(node, near.url)
+        assert "accepted the test event" in try_webhook(node, near.url)
         assert "CONNECT 127" not in log()
-        assert "took the test event" in try_webhook(node, far.url)
+        assert "accepted the test event" in try_webhook(node, far.url)
         assert (f"CONNECT {address}" in log()) != exempt
         assert far.requests[0][0] == "/in" and "Proxy-Authorization" not in far.requests[0][1]
 
@@ -72,7 +72,7 @@ def test_a_refusal_of_the_proxy_is_not_the_answer_of_the_server(tmp_path, addres
     with OwnNode(tmp_path / "node") as node, contextlib.closing(Hook(address)) as hook:
         start(node, HTTP_PROXY=proxy[0].replace("covey:", "other:"))
         said = try_webhook(node, hook.url)
-        assert "did not take" in said and "the proxy answers 40" in said and "HTTP_PROXY" in said
+        assert "did not accept" in said and "the proxy returned status 40" in said and "HTTP_PROXY" in said
         assert PASSWORD not in said + node.log()
 
 

@@ -9,7 +9,7 @@ import urllib.error
 import urllib.request
 
 import pytest
-from local import LONG, NO_DISK_WARNING, LocalCluster, running, wait_until
+from local import LONG, NO_DISK_WARNING, LocalCluster, running, unwrapped, wait_until
 from two_disks import TwoDisks, kill_disk, make_unopenable, unplug, zero
 
 pytestmark = pytest.mark.long
@@ -139,10 +139,10 @@ def test_status_and_the_verdict_show_the_age_of_their_evidence(three):
     others = {node["name"]: node for node in store.check(2)["others"]}
     assert set(others) == {"node1", "node3"} and all(node["sampled"] for node in others.values())
     assert "scrubbed_ago_ms" in others["node1"] and "scrubbed_ago_ms" not in others["node3"]
-    assert "node3: its disks passed a sample; last complete scrub: none known" in three.covey(1, "node", "check", "node2").stdout
+    assert "node3: disks passed a spot check; last complete scrub: unknown" in three.covey(1, "node", "check", "node2").stdout
     reads = next(node for node in three.status(2)["nodes"] if node["name"] == "node1")["disk_reads"]
     assert [(disk["path"], "read_ago_ms" in disk) for disk in reads["disks"]] == [(store.disk(1) + "/covey", True)], json.dumps(reads)
-    assert f"node1 last read {store.disk(1)}/covey " in three.covey(2, "status").stdout
+    assert f"node1: {store.disk(1)}/covey last read " in unwrapped(three.covey(2, "status", "--verbose").stdout)
 
 
 class Ruin:

@@ -114,7 +114,7 @@ def test_all_nodes_lose_their_metadata(cluster):
     lose_metadata(cluster, 1, 2, 3)
     refuses_to_start(cluster, 1)
     for k in cluster.nodes:
-        assert "is what it was" in rebuild(cluster, k, "--cluster")
+        assert "is restored" in rebuild(cluster, k, "--cluster")
     cluster.up()
     cluster.wait_healthy()
     kept.check()
@@ -132,7 +132,7 @@ def test_all_nodes_lose_their_metadata(cluster):
             byte = f.read(1)
             f.seek(5000)
             f.write(bytes([byte[0] ^ 4]))
-        assert "not used: from snapshot-" in rebuild(cluster, k, "--cluster")
+        assert "skipped: from snapshot-" in rebuild(cluster, k, "--cluster")
     cluster.up()
     cluster.wait_healthy()
     kept.check()
@@ -165,7 +165,7 @@ def test_a_lost_journal_is_never_passed_over(cluster):
     lose_metadata(cluster, 1, 2, 3)
     for k in cluster.nodes:
         shutil.rmtree(os.path.join(cluster.dir, f"node{k}", "data", "metadata", "journal"))
-        assert "cannot be restored completely" in rebuild(cluster, k, "--cluster", code=1)
+        assert "cannot fully restore the metadata" in rebuild(cluster, k, "--cluster", code=1)
         assert "may be missing" in rebuild(cluster, k, "--cluster", "--accept-loss")
     cluster.up()
     for key in [key for key in kept.objects if not key.startswith("before/")]:

@@ -22,7 +22,7 @@ def recover(cluster, k, *args):
 
 def given_up(cluster, k, bucket):
     """Node K says so, and answers S3 requests with that."""
-    if "recovered without this node" not in cluster.status(k).get("summary", ""):
+    if "the cluster was recovered without it" not in cluster.status(k).get("summary", ""):
         return False
     with pytest.raises(ClientError) as refused:
         cluster.client(k).list_objects_v2(Bucket=bucket)
@@ -35,13 +35,13 @@ def test_the_last_of_three_goes_on(cluster):
     kept.multipart("before/multipart")
     kept.delete(4)
     cluster.wait_healthy()
-    assert "node2 answers" in recover(cluster, 1, "node2", "node3").stderr
+    assert "node2 is responding" in recover(cluster, 1, "node2", "node3").stderr
 
     cluster.kill(2, 3)
     wait_until("status leads there, after everything else",
                lambda: any("covey recover node2 node3" in step for problem in cluster.status(1).get("problems", [])
                            for step in problem.get("next", [])[-1:]))
-    assert "node3 does not answer" in recover(cluster, 1, "node2").stderr
+    assert "node3 is not responding" in recover(cluster, 1, "node2").stderr
     shown = wait_until("it is sure that they are gone", lambda: next(
         (done for done in [recover(cluster, 1, "node2", "node3")] if done.returncode == 0), None), pause=2)
     assert "--accept-loss" in shown.stdout and "256 of 256 partitions" in shown.stdout

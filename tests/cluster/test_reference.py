@@ -59,7 +59,7 @@ def test_every_metric_is_on_the_page_with_its_help_and_its_labels(tmp_path):
     helps = re.findall(r"^# HELP (\w+) (.*)$", text, re.MULTILINE)
     assert len(helps) > 70
     for name, said in helps:
-        said = re.sub(r"Old: use (\w+)\.", r"`\1`", said)
+        said = re.sub(r"Deprecated: use (\w+)\.", r"`\1`", said)
         assert f"| `{name}` | {said} |" in page
     # The lists of releases add the metrics that only a node with a target, a link or an import shows.
     listed = "".join(one.read_text() for one in pathlib.Path(__file__).parent.glob("releases/*.txt"))

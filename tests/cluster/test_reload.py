@@ -32,7 +32,7 @@ def test_a_reloaded_event_backlog_is_the_limit_that_the_node_reports(tmp_path):
 def test_reload_says_what_is_in_use_now_and_what_needs_a_restart(tmp_path):
     with OwnNode(tmp_path) as node:
         node.start()
-        assert node.covey("reload").stdout == "nothing has changed\n"
+        assert node.covey("reload").stdout == "no settings have changed\n"
         set_lines(node.config, log_level='"debug"', region='"eu-west-1"')
         wait_until("status knows both", lambda: {"settings-want-reload", "settings-want-restart"} <= set(kinds(node)))
         assert reloaded(node) == {"taken": ["log_level"], "restart": ["region"]}
@@ -79,7 +79,7 @@ def test_tls_needs_a_restart_and_a_renewed_certificate_needs_nothing(tmp_path):
 def test_a_node_that_starts_takes_sighup(tmp_path):
     with OwnNode(tmp_path) as node:
         node.launch()
-        wait_until("it has begun", lambda: ", starting" in node.log(), pause=0.001)
+        wait_until("it has begun", lambda: "starting node " in node.log(), pause=0.001)
         for _ in range(20):
             node.signal(signal.SIGHUP)
         wait_until("it serves", node.serves)

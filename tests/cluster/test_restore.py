@@ -106,7 +106,7 @@ def test_a_data_set_of_then_takes_no_room_and_outlives_its_source(cluster, s3, b
     assert list(listing(s3, "run-17")) == ["cats/1"] and listing(s3, bucket) == now
     assert room > len(body) and stored() - room < len(body)
     refused = cluster.covey(1, "bucket", "restore", bucket, "--to", moment(), "--into", "run-17", "--yes")
-    assert refused.returncode == 1 and "has objects" in refused.stderr
+    assert refused.returncode == 1 and "already contains objects" in refused.stderr
     for version in s3.list_object_versions(Bucket=bucket)["Versions"]:
         s3.delete_object(Bucket=bucket, Key=version["Key"], VersionId=version["VersionId"])
     assert s3.get_object(Bucket="run-17", Key="cats/1")["Body"].read() == body
@@ -145,7 +145,7 @@ def test_the_listed_time_of_a_version_restores_that_version(cluster, s3, bucket,
 def test_what_cannot_be_restored_is_refused(cluster, s3, bucket):
     s3.create_bucket(Bucket="no-versions")
     for name, to, said in [("no-versions", "1s", "versioning"), (bucket, "2001-01-01", "did not exist"),
-                           (bucket, "2999-01-01", "has not come"), (bucket, "yesterday", "2026-12-24")]:
+                           (bucket, "2999-01-01", "is in the future"), (bucket, "yesterday", "2026-12-24")]:
         done = cluster.covey(1, "bucket", "restore", name, "--to", to, "--yes")
         assert done.returncode != 0 and said in done.stderr
 

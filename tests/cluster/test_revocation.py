@@ -92,9 +92,9 @@ def test_a_disconnected_gateway_is_named_and_gets_the_change(tmp_path):
         wait_until("the key works at the gateway", lambda: works(s3) and not pending())
         lab.shape(0, loss=1)
         done = lab.covey(0, "key", "disable", ACCESS_KEY, check=True)
-        assert "not reached yet: box1" in done.stderr and pending() == ["box1"]
+        assert "has not yet reached box1" in done.stderr and pending() == ["box1"]
         (tmp_path / "cluster.toml").write_text("prune = true\n[bucket.photos]\n")
-        assert "not reached yet: box1" in lab.covey(0, "apply", str(tmp_path / "cluster.toml"), check=True).stderr
+        assert "has not yet reached box1" in lab.covey(0, "apply", str(tmp_path / "cluster.toml"), check=True).stderr
         time.sleep(3)
         lab.shape(0)
         began = time.monotonic()

@@ -9,7 +9,7 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 import release
 from botocore.exceptions import ClientError
-from local import NO_DISK_WARNING, UNKNOWN_ERRORS, LocalCluster, running, served, wait_until
+from local import NO_DISK_WARNING, UNKNOWN_ERRORS, LocalCluster, running, served, unwrapped, wait_until
 
 pytestmark = pytest.mark.long
 BUCKET = "rollbacks"
@@ -79,7 +79,7 @@ def wait_settled(cluster):
 
 def wait_rejected(cluster, k):
     def says_so():
-        return any(one["node"] == f"node{k}" and "its disk" in one["what"] and "waits until" not in one["what"]
+        return any(one["node"] == f"node{k}" and "its disk" in one["what"] and "waiting for a majority" not in one["what"]
                    for one in cluster.status(k).get("problems", []) if one["kind"] == "does-not-vote")
 
     wait_until(f"node {k} says that it is rejected", says_so)
@@ -199,17 +199,17 @@ def test_backups_that_were_taken_one_after_another_continue_from_the_newest(requ
             restore(cluster, k)
         cluster.start_together(cluster.nodes)
 
-        advice = f"to continue from node{nodes}, run there: covey recover --accept-loss"
-        wait_until("status names the command", lambda cluster=cluster, advice=advice: advice in cluster.covey(1, "status").stdout)
+        advice = f"recover the cluster on node{nodes}: covey recover --accept-loss"
+        wait_until("status names the command", lambda cluster=cluster, advice=advice: advice in unwrapped(cluster.covey(1, "status").stdout))
         shown = cluster.covey(nodes, "status")
         print(shown.stdout)
-        assert shown.returncode != 0 and "after the latest backup or snapshot of a data node is then lost" in shown.stdout
-        assert "takes a new ID" not in shown.stdout
+        assert shown.returncode != 0 and "after the latest backup or snapshot of a data node will be lost" in unwrapped(shown.stdout)
+        assert "will get a new ID" not in unwrapped(shown.stdout)
         elsewhere = cluster.covey(1, "recover", "--accept-loss")
         assert elsewhere.returncode == 1 and f"node{nodes} has the newest state" in elsewhere.stderr
         plan = cluster.covey(nodes, "recover")
         print(plan.stdout)
-        assert plan.returncode == 0 and "What is lost" in plan.stdout and "Start the silent" not in plan.stdout
+        assert plan.returncode == 0 and "following will be lost" in plan.stdout and "start the unreachable nodes" not in plan.stdout
         assert not cluster.status(nodes)["healthy"]
 
         done = cluster.covey(nodes, "recover", "--accept-loss")
@@ -236,7 +236,7 @@ def test_a_restore_is_detected_between_releases(request, old):
         cluster.start(3)
         wait_rejected(cluster, 3)
         cluster.start(1)
-        wait_until("node 3 takes a new ID", lambda cluster=cluster: "starts under a new id" in cluster.log(3))
+        wait_until("node 3 takes a new ID", lambda cluster=cluster: "starting with a new ID" in cluster.log(3))
         wait_settled(cluster)
         back_up(cluster, 2, covey=old)
         put(cluster, 2, {"key": b"newer"})

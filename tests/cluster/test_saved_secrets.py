@@ -77,11 +77,11 @@ def test_blanks_that_may_be_a_part_of_a_password_stay(cluster, release):
     program = built(named(release)["commit"]) if release else BINARY
     name, hook = release or "today", Hook()
     done = fed(cluster, b" a password  \r\n", "key", "import", "--access-key", name, "--name", name, "--secret-key-stdin", program=program)
-    assert (b"begins or ends with a blank" in done.stderr) == (not release)
+    assert (b"begins or ends with whitespace" in done.stderr) == (not release)
     s3 = cluster.client_of(name, " a password", 1)
     done = fed(cluster, b" pass \r\n", "event", "target", "add", f"t{name}", "--webhook", hook.url, "--user", "me", "--password-stdin",
                "--owner", name, program=program)
-    assert (b"begins or ends with a blank" in done.stderr) == (not release)
+    assert (b"begins or ends with whitespace" in done.stderr) == (not release)
     assert one_request(s3, hook, f"t{name}")[1]["Authorization"] == "Basic " + base64.b64encode(b"me: pass ").decode()
 
 
@@ -132,12 +132,12 @@ def test_the_secret_of_a_link_takes_each_form(cluster, tmp_path):
 
 
 def test_what_is_no_secret_is_named(cluster, tmp_path):
-    for content, said in ((b"\xef\xbb\xbf \r\n", "is empty"), (b"[default]\nkey = secret\n", "has several lines"),
-                          ("wörd".encode("cp1252"), "is neither UTF-8 nor UTF-16"), ("word".encode("utf-16")[:-1], "is neither UTF-8 nor UTF-16"),
-                          ("word".encode("utf-32"), "is neither UTF-8 nor UTF-16"), (b"x" * 40_000, "is larger than 32"),
-                          (b"two words", "has a space")):
+    for content, said in ((b"\xef\xbb\xbf \r\n", "is empty"), (b"[default]\nkey = secret\n", "contains more than one line"),
+                          ("wörd".encode("cp1252"), "is not valid UTF-8 or UTF-16"), ("word".encode("utf-16")[:-1], "is not valid UTF-8 or UTF-16"),
+                          ("word".encode("utf-32"), "is not valid UTF-8 or UTF-16"), (b"x" * 40_000, "is larger than 32"),
+                          (b"two words", "contains a space")):
         (tmp_path / "secret").write_bytes(content)
         done = fed(cluster, b"", "link", "add", "none", cluster.endpoint(1), "--key", "KEY", "--bucket", "linked", "--secret-file", tmp_path / "secret")
         assert done.returncode != 0 and said in done.stderr.decode()
-    for content, said in ((b"\n\n", "is missing on standard input"), (b"x" * 40_000, "is longer than 32")):
+    for content, said in ((b"\n\n", "was provided on standard input"), (b"x" * 40_000, "is longer than 32")):
         assert said in fed(cluster, content, "kms", "import", "none").stderr.decode()

@@ -39,7 +39,7 @@ def test_containers_with_seeds_and_a_shared_secret(tmp_path):
             node.stop()
         shutil.rmtree(first.folder)
         first.launch(env=first.env)
-        wait_until("it waits for its peers", lambda: "only they can tell" in first.said() or first.is_ready())
+        wait_until("it waits for its peers", lambda: "to confirm whether a cluster already exists" in first.said() or first.is_ready())
         assert not first.is_ready() and not status(first)["healthy"]
         for node in others:
             node.launch(env=node.env)
@@ -69,7 +69,7 @@ def test_a_node_that_has_split_off_stops_serving(cluster, bucket):
     pathlib.Path(cluster.dir, "node1/cluster.secret.peers").unlink()
     cluster.start(1, wait=False)
     wait_until("it notices", lambda: "alone in a second cluster" in cluster.log(1) and not cluster.status(1)["healthy"])
-    wait_until("it listens", lambda: "serving S3" in cluster.log(1).rpartition("founded cluster")[2])
+    wait_until("it listens", lambda: "serving S3" in cluster.log(1).rpartition("created cluster")[2])
     with pytest.raises(ClientError) as refused:
         cluster.client(1).get_object(Bucket=bucket, Key="k")
     assert status_of(refused.value) == 503

@@ -4,7 +4,7 @@ import shutil
 from pathlib import Path
 
 import pytest
-from local import wait_until
+from local import unwrapped, wait_until
 from process import OwnNode, covey
 
 SETTINGS = {"disk_warning": 100, "broadcast": "false"}
@@ -22,13 +22,13 @@ def reminds(node):
 
 
 def test_init_asks_for_a_copy(tmp_path):
-    assert "keep a copy of the secret" in covey("init", "--dir", tmp_path).stdout
+    assert "back up the cluster secret" in covey("init", "--dir", tmp_path).stdout
 
 
 def test_the_reminder_lasts_until_a_correct_copy_is_confirmed(node, tmp_path):
     wait_until("it reminds", lambda: reminds(node))
     status = node.covey("status")
-    assert status.returncode == 0 and "covey secret confirm" in status.stdout
+    assert status.returncode == 0 and "covey secret confirm" in unwrapped(status.stdout)
     findings = json.loads(node.covey("doctor", "--json").stdout)["findings"]
     assert [one["verdict"] for one in findings if "covey secret confirm" in one["mend"]] == ["warning"]
 
@@ -43,7 +43,7 @@ def test_the_reminder_lasts_until_a_correct_copy_is_confirmed(node, tmp_path):
     wait_until("the reminder ends", lambda: not reminds(node))
     node.stop()
     assert not reminds(node.start())
-    assert "covey secret confirm" not in node.covey("doctor").stdout
+    assert "covey secret confirm" not in unwrapped(node.covey("doctor", "--verbose").stdout)
 
     assert node.covey("secret", "rotate").returncode == 0
     wait_until("the copy is outdated", lambda: reminds(node))

@@ -2,6 +2,7 @@
 import json
 import os
 import random
+import re
 import socket
 import ssl
 import stat
@@ -131,7 +132,7 @@ def test_rotation_under_load(cluster, bucket, tmp_path):
 
     with joiner_with(tmp_path / "thief", "thief", before, cluster) as thief:
         thief.launch()
-        wait_until("the old secret is refused", lambda: "refused gossip" in cluster.log(1))
+        wait_until("the old secret is refused", lambda: "rejected gossip" in cluster.log(1))
         time.sleep(2)
         assert "thief" not in [node["name"] for k in cluster.nodes for node in cluster.status(k)["nodes"]]
         assert secret(cluster, 1).split()[0] not in open(os.path.join(thief.dir, "secret")).read()
@@ -252,7 +253,7 @@ def test_invitations(cluster, tmp_path):
     assert secret(cluster, 1).split()[0] not in good
     for wrong in ("0s", "soon", "90d"):
         assert cluster.covey(1, "invite", "--expires", wrong).returncode in (1, 2)
-    refused(good[:-9] + "AAAAAAAAA", "tampered", "copy the token")
+    refused(good[:-9] + "AAAAAAAAA", "tampered", "copy the entire token")
     time.sleep(2.1)
     refused(short, "expired", "has expired", "covey invite")
     done = join(good, "welcome")
@@ -262,7 +263,7 @@ def test_invitations(cluster, tmp_path):
     before = secret(cluster, 1)
     assert cluster.covey(1, "secret", "rotate", timeout=120).returncode == 0
     wait_rotated(cluster, before)
-    refused(good, "late", "rotated since", "covey invite")
+    refused(good, "late", "has since been rotated", "covey invite")
     assert join(invitation(cluster), "fresh").returncode == 0
     cluster.wait_healthy()
 
@@ -276,8 +277,8 @@ def test_a_new_node_joins_after_it(tmp_path):
         token = first.covey("invite").stdout.split("covey join ")[1].split()[0]
         with OwnNode(tmp_path / "2", made=("join", token), name="second", zone='"z2"') as second:
             second.start()
-            wait_until("both are members", lambda: first.covey("status").stdout.count("alive") == 2
-                       and "no data yet" not in first.covey("status").stdout)
+            wait_until("both are members", lambda: len(re.findall(r"  online\b(?:,|  )", first.covey("status").stdout)) == 2
+                       and "not a member" not in first.covey("status").stdout)
             second.client(key).create_bucket(Bucket="there")
             assert first.client(key).list_buckets()["Buckets"][0]["Name"] == "there"
 

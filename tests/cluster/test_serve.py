@@ -88,7 +88,7 @@ def test_what_keeps_a_node_from_starting(tmp_path):
         node.start()
         set_lines(other.config, meta_dir=f'"{tmp_path}/a/meta"')
         other.launch()
-        assert other.process.wait(60) == 1 and "another covey runs on" in other.log()
+        assert other.process.wait(60) == 1 and "another covey process is using" in other.log()
         set_lines(other.config, meta_dir='"meta"', s3_listen=node.listen("s3"))
         other.launch()
         # Not 0: systemd starts again what failed.
@@ -118,7 +118,7 @@ def test_https_and_a_renewed_certificate(tmp_path):
         # A pair that does not fit changes nothing.
         set_lines(node.config, tls_certificate=f'"{two}"')
         node.signal(signal.SIGHUP)
-        wait_until("it refuses the pair", lambda: "the settings were not reloaded" in node.log())
+        wait_until("it refuses the pair", lambda: "cannot reload the settings" in node.log())
         assert shown_certificate(node) == one.read_text()
         set_lines(node.config, tls_key=f'"{key_two}"')
         node.signal(signal.SIGHUP)
@@ -134,14 +134,14 @@ def test_sighup(tmp_path):
         assert "[debug]" not in node.log()
         set_lines(node.config, log_level='"debug"', memory_cap='"600MiB"', region='"eu-west-1"')
         node.signal(signal.SIGHUP)
-        wait_until("it is told what needs a restart", lambda: "a restart is needed for region" in node.log())
+        wait_until("it is told what needs a restart", lambda: "restart required for region" in node.log())
         key = node.new_key("someone")
         client = node.client(key)  # signs for us-east-1: the region is still that
         client.create_bucket(Bucket="reloaded")
         with open(node.config, "a") as f:
             f.write('zone = "a"\nzone = "b"\n')
         node.signal(signal.SIGHUP)
-        wait_until("it says what is wrong", lambda: "not reloaded" in node.log() and "covey.toml:" in node.log())
+        wait_until("it says what is wrong", lambda: "cannot reload the settings" in node.log() and "covey.toml:" in node.log())
         client.put_object(Bucket="reloaded", Key="k", Body=b"v")
         assert node.stop() == 0
         assert "[debug] stopping" in node.log()

@@ -47,7 +47,7 @@ def test_no_request_fails_beside_another_upload_on_a_lossy_link(allows_bbr):
         assert seen["small_gets"]["failures"] == seen["small_puts"]["failures"] == []
         if not allows_bbr:
             assert sum(sent > 500_000 for _, sent in peer_connections(lab, 0)) >= 4
-            assert "cannot select BBR" in (lab.home(0) / "log").read_text()
+            assert "cannot enable BBR" in (lab.home(0) / "log").read_text()
 
 
 def test_the_previous_release_takes_small_and_large_blocks():

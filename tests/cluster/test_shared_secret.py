@@ -71,7 +71,7 @@ def test_a_cluster_rotates_to_a_new_secret_and_never_back(tmp_path):
         first.mount.write_text(SECOND)
         wait_until("the rotation has begun", lambda: SECOND in second.secret())
         first.covey("secret", "rotate", "--force")
-        wait_until("the mount that lags is reported", lambda: "out of date" in second.warning())
+        wait_until("the mount that lags is reported", lambda: "is outdated" in second.warning())
         second.mount.write_text("a password")
         wait_until("the invalid one is reported", lambda: "hexadecimal" in second.warning())
         assert first.secret() == second.secret() == SECOND

@@ -6,7 +6,7 @@ import time
 
 import pytest
 
-from local import local_netns
+from local import local_netns, unwrapped
 from release import built, named
 
 import latencies
@@ -58,7 +58,7 @@ def test_the_benchmark_names_a_slow_line(lab):
     small_put, _, large_put, _ = ({use["part"]: use for use in one["uses"]} for one in json.loads(done.stdout)["results"])
     assert "round trip" in small_put["network"]["what"]
     if not large_put["processor"]["is_limit"]:  # on a busy box every line looks slow, and none is named
-        assert large_put["network"]["is_limit"] and "its line to" in large_put["network"]["what"]
+        assert large_put["network"]["is_limit"] and "the link to" in large_put["network"]["what"]
 
 
 def test_a_flapping_site_fails_no_put_at_the_others(lab):
@@ -91,5 +91,5 @@ def test_a_line_that_drops_large_packets_is_not_healthy(lab):
 
 
 def test_doctor_blames_no_proxy_for_a_request_without_answer(lab):
-    said = lab.covey(0, "doctor", "--endpoint", "http://127.0.0.1:3999").stdout
-    assert "no answer from" in said and "proxy" not in said
+    said = unwrapped(lab.covey(0, "doctor", "--verbose", "--endpoint", "http://127.0.0.1:3999").stdout)
+    assert "no response from" in said and "proxy" not in said

@@ -50,14 +50,14 @@ def test_defaults_follow_the_cgroup(tmp_path, limited):
         node.wrapper = [*limited("memory", ("memory.limit_in_bytes", "256M"), ("memory.max", "256M")),
                         *limited("cpu", ("cpu.cfs_quota_us", "100000"), ("cpu.max", "100000"))]
         node.start()
-        assert doctor_says(node, "memory") == ("fine", "256 MiB in its cgroup, of which covey may take 128 MiB beside the page cache")
+        assert doctor_says(node, "memory") == ("fine", "256 MiB (cgroup limit), of which Covey may use 128 MiB, excluding the page cache")
         assert doctor_says(node, "processors")[1].startswith("1, ")
         names = [task.read_text() for task in pathlib.Path(f"/proc/{node.process.pid}/task").glob("*/comm")]
         assert sum(name.startswith("cpu") for name in names) == 1
         work(node)
         set_lines(node.config, memory_cap='"200MiB"')
         assert node.covey("reload").returncode == 0
-        assert doctor_says(node, "memory") == ("warning", "256 MiB in its cgroup, of which covey may take 200 MiB beside the page cache")
+        assert doctor_says(node, "memory") == ("warning", "256 MiB (cgroup limit), of which Covey may use 200 MiB, excluding the page cache")
 
 
 @pytest.mark.parametrize("mebibytes", [1024, 2048])
@@ -67,5 +67,5 @@ def test_few_addresses(tmp_path, mebibytes):
         node.wrapper = ["prlimit", f"--as={mebibytes * MIB}", f"--stack={64 * MIB}"]
         node.start()
         work(node)
-        assert doctor_says(node, "memory")[1].endswith(f"`ulimit -v` allows {mebibytes} MiB of addresses")
+        assert doctor_says(node, "memory")[1].endswith(f"`ulimit -v` allows {mebibytes} MiB of address space")
         assert node.stop() == 0

@@ -11,7 +11,7 @@ from process import BINARY
 
 pytestmark = pytest.mark.long
 OBJECTS = 2600  # more than 256 in each of the bucket's eight partitions
-QUICK_START = "the last stop was clean"
+QUICK_START = "the last shutdown was clean"
 
 
 @pytest.fixture

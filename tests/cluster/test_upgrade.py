@@ -28,13 +28,13 @@ def mixed(request, old):
 def check_links_and_imports_refused(mixed, tmp_path):
     early = mixed.covey(1, "link", "accept", "edge", "--bucket", "upgraded", "--yes")
     assert early.returncode == 1
-    assert "does not know links: upgrade them" in early.stderr
+    assert "does not support replication links. Upgrade them" in early.stderr
     secret = tmp_path / "secret"
     secret.write_text(mixed.env["AWS_SECRET_ACCESS_KEY"])
     secret.chmod(0o600)
     early = mixed.covey(1, "import", "s3", mixed.endpoint(3), "--key", mixed.env["AWS_ACCESS_KEY_ID"], "--secret-file", str(secret), "--yes")
     assert early.returncode == 1
-    assert "does not know imports: upgrade them" in early.stderr
+    assert "does not support imports; upgrade them" in early.stderr
 
 
 def test_an_upgrade_under_load(mixed, release, old, tmp_path):

@@ -27,7 +27,7 @@ def test_only_key_of_an_owner(tmp_path):
         node.client(alice).create_bucket(Bucket="photos")
         said(node, "key", "delete", bob[0])
         assert said(node, "key", "delete", alice[0], code=1) == (
-            "! photos belongs to alice, who has no other key\nnothing was changed; add --yes to confirm\n")
+            "! bucket photos belongs to alice, who has no other access key\nnothing was changed; add --yes to confirm\n")
         another = json.loads(said(node, "key", "create", "--name", "alice", "--user", "alice", "--json"))
         said(node, "key", "delete", alice[0])
         said(node, "key", "delete", another["access_key"], "--yes")

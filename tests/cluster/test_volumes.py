@@ -19,7 +19,7 @@ def test_a_node_restarts_after_kubernetes_has_applied_fs_group(tmp_path, command
         secret = Path(node.folder, "secret")
         assert secret.stat().st_mode & 0o777 == 0o600
         secret.chmod(0o664)
-        assert "may be read by others" in node.refused()[1]
+        assert "is accessible by other users" in node.refused()[1]
 
 
 def test_a_folder_without_sockets_and_hard_links(tmp_path):

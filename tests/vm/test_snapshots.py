@@ -53,7 +53,7 @@ def test_deleted_objects_do_not_return(cluster, guest):
 
     wait_until("the node takes a new ID", has_new_id, PATIENCE_S, pause=1)
     guest.wait_healthy()
-    assert "rolled back to a snapshot with memory" in guest.shell("journalctl --unit covey --no-pager")
+    assert "rolled back to a snapshot that includes memory" in guest.shell("journalctl --unit covey --no-pager")
     cluster.kill(2)
     assert served(listed, s3=guest.client()) == {"kept"}
 
