@@ -122,3 +122,12 @@ def test_published_benchmarks_measure_one_program(qualify, tmp_path, changed, is
     else:
         with pytest.raises(figures.NoFigures, match="different programs"):
             figures.printed_table("latency")
+
+
+def test_builds_are_named_by_version_and_date(qualify, tmp_path):
+    (qualify.TREE / "meson.build").write_text("project('covey',\n  version: '1.2.3',\n  meson_version: '>=1.0')\n")
+    for day in (2, 4):
+        subprocess.run(f"git add . && GIT_COMMITTER_DATE=2027-01-0{day}T12:00:00Z {COMMIT}", shell=True, cwd=qualify.TREE, check=True)
+    figures = load_script("figures", tmp_path)
+    assert figures.version_and_date("HEAD") == "1.2.3 dated 2027-01-04"
+    assert figures.version_and_date("HEAD", "HEAD~") == "1.2.3 dated 2027-01-02 to 2027-01-04"
