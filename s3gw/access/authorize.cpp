@@ -77,7 +77,7 @@ Decision ask_own(const Asker& asker, const PolicyQuestion& question, bool& wants
     if (ruling.answer == Answer::kDeny)
       return {Verdict::kDenied, "explicit deny in a user policy", name, ruling.by};
     if (ruling.answer == Answer::kAllow && !allowed.allowed())
-      allowed = {Verdict::kAllowed, "a user policy", name, ruling.by};
+      allowed = {Verdict::kAllowed, "a policy of the user", name, ruling.by};
   }
   return allowed;
 }
@@ -181,7 +181,7 @@ static Heard hear_policies(const Asker& asker, const Question& what, const Bucke
   if (denied) heard.last = heard.own;
   // The owner can always change the policy of a bucket, even one that denies the owner everything.
   if (!denied && owner && what.action->open_to == OpenTo::kNobody)
-    heard.last = Decision{Verdict::kAllowed, "the requester owns the bucket"};
+    heard.last = Decision{Verdict::kAllowed, "the sender owns the bucket"};
   if (heard.last) return heard;
   if (bucket.policy) {
     const Policy::Ruling ruling = bucket.policy->ask(question);
@@ -206,7 +206,7 @@ static Decision decide_given(const Sender& sender, const Question& what, const B
   if (!who.anonymous) {
     auto grant = bucket.grants.find(who.user_id);
     if (grant != bucket.grants.end() && covers(grant->second, action.grant))
-      return {Verdict::kAllowed, "a `covey bucket allow` grant"};
+      return {Verdict::kAllowed, "covey bucket allow"};
   }
   const bool restricted =
       !owns && bucket.public_access.restrict_buckets && bucket.policy && bucket.policy->is_public();
@@ -216,13 +216,13 @@ static Decision decide_given(const Sender& sender, const Question& what, const B
     case AclOf::kNobody: break;
     case AclOf::kBucket:
       if (acl_allows(bucket, bucket.acl, bucket.owner, sender, action.acl_right))
-        return {Verdict::kAllowed, "the bucket ACL"};
+        return {Verdict::kAllowed, "the bucket's ACL"};
       break;
     case AclOf::kObject:
       if (!object) return {Verdict::kByObject, "access depends on the object ACL"};
       if (acl_allows(bucket, load_acl(object->acl, object->owner), object->owner, sender,
                      action.acl_right))
-        return {Verdict::kAllowed, "the object ACL"};
+        return {Verdict::kAllowed, "the object's ACL"};
       break;
   }
   return {Verdict::kDenied, why_denied(sender, action, bucket, false)};
@@ -237,7 +237,7 @@ static Decision decide_unlimited(const Asker& asker, const Question& what,
   const Heard heard = hear_policies(asker, what, bucket, object, owns && !sender.bound);
   if (heard.last) return *heard.last;
   if (heard.own.allowed()) return heard.own;
-  if (owns && !sender.bound) return {Verdict::kAllowed, "the requester owns the bucket"};
+  if (owns && !sender.bound) return {Verdict::kAllowed, "the sender owns the bucket"};
   if (what.made && action.acl_of == AclOf::kObject && !sender.bound)
     return {Verdict::kAllowed, "the creator of an object may set its ACL"};
   const Decision given = decide_given(sender, what, bucket, object, heard.theirs);

@@ -37,7 +37,8 @@ struct Voices {
   }
   void hear(const PolicySet* policies, const PolicyQuestion& question) {
     if (!policies) return;
-    for (const auto& [name, policy] : *policies) hear("a user policy", name, policy.ask(question));
+    for (const auto& [name, policy] : *policies)
+      hear("a policy of the user", name, policy.ask(question));
   }
 };
 
@@ -53,7 +54,7 @@ void hear_bucket(const Asker& asker, const Action& action, PolicyQuestion questi
   }
   const auto grant = bucket.grants.find(asker.who.user_id);
   if (!voices.allows && grant != bucket.grants.end() && covers(grant->second, action.grant))
-    voices.allows = {Decision::Verdict::kAllowed, "a `covey bucket allow` grant"};
+    voices.allows = {Decision::Verdict::kAllowed, "covey bucket allow"};
 }
 
 // `bucket`: null if there is none yet. `denials_only`: nothing has to allow it.

@@ -388,7 +388,7 @@ void Gateway::report_on(Call& call, const Error* error, HttpResponse& reply) {
       from && method == "PUT" && !call.key.empty() && call.route.subresource.empty()) {
     record.operation = call.route.needs & kPartNumber ? "UploadPartCopy" : "CopyObject";
     if (auto source = parse_copy_source(*from); source && reply.status < 300)
-      record.reason = "copied from " + source->bucket + "/" + source->key;
+      record.reason = "a copy of " + source->bucket + "/" + source->key;
   }
   if (const Action* action = call.route.action)
     record.action = call.has("versionId") && !action->version_name.empty() ? action->version_name

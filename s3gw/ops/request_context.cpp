@@ -181,7 +181,7 @@ static std::shared_ptr<const PolicySet> limits_of(const Call& call) {
   }
   auto limits = std::make_shared<PolicySet>();
   if (!session->policy.empty())
-    limits->emplace("the session policy", Policy::stored(session->policy));
+    limits->emplace("the session's policy", Policy::stored(session->policy));
   for (const std::string& arn : session->policy_arns)
     limits->emplace(arn, Policy::stored(iam->document(arn)));
   return limits;

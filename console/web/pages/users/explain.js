@@ -31,7 +31,7 @@ async function ask(user, { action, resource, key }) {
 // The boxes give these reasons in the words of the command line.
 function reasonOf({ reason }, name) {
   if (reason.startsWith("the user's `covey bucket allow` grant")) return t("{name} has access to this bucket, but not for this action. You can change this under Buckets below.", { name });
-  if (reason.startsWith("a `covey bucket allow` grant")) return t("{name} has been granted access to this bucket.", { name });
+  if (reason.startsWith("covey bucket allow")) return t("{name} has been granted access to this bucket.", { name });
   if (/\bno (policy, )?(ACL or )?`covey bucket allow`/.test(reason)) return t("{name} has not been granted access to this bucket. You can grant it under Buckets below.", { name });
   return sentence(reason);
 }
@@ -39,7 +39,7 @@ function reasonOf({ reason }, name) {
 // The four questions of docs/guide/policies.md, until one decides.
 function steps({ allowed, policy, reason }, name) {
   const questions = [t("Does a policy deny it?"), t("Does a policy attached to {name} allow it?", { name }), t("Is {name} allowed as the bucket owner?", { name }), t("Does the bucket grant {name} permission?", { name })];
-  const last = [policy && !allowed, policy && policy !== OF_BUCKET, reason.startsWith("the requester owns"), true].findIndex(Boolean);
+  const last = [policy && !allowed, policy && policy !== OF_BUCKET, reason.startsWith("the sender owns"), true].findIndex(Boolean);
   const answer = (i) => (i === last ? h("span", { class: allowed ? "well" : "broken" }, allowed || i === 0 ? t("yes") : t("no")) : h("span.soft", i < last ? t("no") : t("not evaluated")));
   return h("ol.why", questions.map((question, i) => h("li", { class: i > last && "unasked" }, h("span.soft", i + 1), h("span", question), answer(i))));
 }
