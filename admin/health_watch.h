@@ -44,7 +44,7 @@ class HealthWatch {
   std::optional<uint64_t> room_bytes() const { return room_bytes_; }
   // As partition_weights(); empty while they are not known.
   std::vector<uint64_t> weights() const;
-  // The sizes of all buckets; null while they are unknown. `renew`: counted again, if that is cheap.
+  // The sizes of all buckets; null while unknown. `renew`: counted again, if that is cheap.
   Task<SizesRef> sizes(bool renew);
   // The problems have their times, and are merged.
   Task<Health> judge(const std::vector<NodeView>& nodes);
@@ -87,7 +87,7 @@ class HealthWatch {
   ClusterView& view_;
   std::function<std::string()> retired_;
   SizeBook* sizes_ = nullptr;  // null until this node serves S3
-  Problems problems_;                // of all nodes, as this one knows them
+  Problems problems_;          // of all nodes, as this one knows them
   BucketSources buckets_;
   Verdict last_;
   std::vector<NodeView> nodes_;  // of the last look()

@@ -182,7 +182,7 @@ void add_change_options(Command command, LayoutOptions& options) {
 std::string change_progress(const api::LayoutChange& change) {
   if (!change.progress)
     return "waiting for the node that coordinates the change; `covey status` shows which nodes are "
-           "up";
+           "online";
   const api::ChangeProgress& progress = *change.progress;
   const uint64_t left = progress.left_ms;
   std::string line =

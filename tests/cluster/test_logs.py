@@ -205,7 +205,7 @@ def test_who_took_or_deleted_it(cluster, bucket):
                            ("DeleteObject", user, None)]
     assert [one["node"] for one in told["records"]] == ["node1", "node2", "node3", "node1"]
     assert told["records"][1]["times"] == 3 and told["records"][0]["remote"] == "127.0.0.1"
-    assert deeds(who(f"{bucket}/stolen")[1]) == [("CopyObject", user, f"copied from {bucket}/a/cat")]
+    assert deeds(who(f"{bucket}/stolen")[1]) == [("CopyObject", user, f"a copy of {bucket}/a/cat")]
     assert len(who(f"{bucket}/a/")[1]["records"]) == 5
     assert [one["operation"] for one in who(f"{bucket}/a/", "--last", "1")[1]["records"]] == ["DeleteObject"]
     text = cluster.covey(1, "who", f"{bucket}/a/cat")
@@ -233,7 +233,7 @@ def test_what_rules_delete_is_known(tmp_path):
         assert (line["bucket"], line["key"]) == ("photos", "old") and "method" not in line
         assert deeds(asked(lambda *words: node.covey("who", *words), "photos/old")[1])[-1] == ("S3.EXPIRE.OBJECT", None, None)
         copy = wait_for(node, "access.log", operation="CopyObject")
-        assert copy["reason"] == "copied from photos/source"
+        assert copy["reason"] == "a copy of photos/source"
         source = wait_for(node, "access.log", operation="GetObject", key="source")
         assert (source["bytes_out"], source["request_id"]) == (5, copy["request_id"]) and "method" not in source
         assert node.stop() == 0

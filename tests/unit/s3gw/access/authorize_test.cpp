@@ -241,7 +241,7 @@ TEST_CASE("policies of users") {
     EXPECT(may(bob, kGet, b));
     EXPECT(may(bob, kList, b));
     EXPECT_FALSE(may(bob, kPut, b));
-    EXPECT(full_reason(ask(bob, kGet, b)) == "a user policy: readonly, statement 1");
+    EXPECT(full_reason(ask(bob, kGet, b)) == "a policy of the user: readonly, statement 1");
     EXPECT(decide_alone(bob, *s3_action("s3:ListAllMyBuckets"), "").allowed());
     EXPECT_FALSE(decide_alone(bob, *s3_action("s3:CreateBucket"), "new").allowed());
   }
