@@ -58,7 +58,8 @@ std::string wrapped(std::string_view text, size_t indent, size_t columns) {
 Screen Screen::of_standard_output() {
   const bool is_terminal = ::isatty(STDOUT_FILENO) == 1;
   const std::optional<size_t> chosen = parse_number<size_t>(environment_value("COLUMNS"));
-  return {.columns = chosen ? std::max(*chosen, kScreenColumnsMin) : terminal_columns().value_or(kScreenColumnsMax),
+  return {.columns = chosen ? std::max(*chosen, kScreenColumnsMin)
+                            : terminal_columns().value_or(kScreenColumnsMax),
           .is_terminal = is_terminal,
           .has_colours = is_terminal && environment_value("NO_COLOR").empty() &&
                          environment_value("TERM") != "dumb"};

@@ -76,7 +76,7 @@ def test_five_nodes_with_one_dead(new_cluster):
     cluster.wait_healthy()
 
     findings = json.loads(cluster.covey(1, "doctor", "--json").stdout)["findings"]
-    passed = {one["what"] for one in findings if one["verdict"] == "fine" and one["check"] == "S3"}
+    passed = {one["what"] for one in findings if one["verdict"] == "fine" and one["check"].startswith("S3")}
     brief = cluster.covey(1, "doctor").stdout
     print(brief)
     assert "ok:" not in brief and re.search(r"^\d+ errors?, \d+ warnings?, \d+ checks passed", brief, re.MULTILINE)

@@ -88,7 +88,7 @@ def test_rules_that_are_refused(s3, bucket, queue):
         ([rule(f"arn:aws:s3:::{queue.name}")], "not well formed"),
         ([rule(f"arn:covey:sqs::{queue.name}:kafka")], f"The correct ARN is {arn}"),
         ([rule("arn:covey:sqs::nowhere:queue")], "covey event target add nowhere"),
-        ([rule(arn)] * 101, "at most 100 event rules"),
+        ([rule(arn)] * 101, "at most 100 notification rules"),
         ([rule(arn, prefix="p" * 1000)] * 40, "fewer rules or shorter filters"),
     ]:
         with fails("InvalidArgument", 400) as refused:

@@ -1,5 +1,7 @@
 #include "admin/redundancy.h"
 
+#include <set>
+
 #include "gossip/ring/topology.h"
 #include "tests/unit/test.h"
 
@@ -28,6 +30,17 @@ struct FourNodes {
     sizes.buckets.push_back(bucket);
   }
 
+  // Each of the bucket's shards holds 100 bytes.
+  PartitionId partition_of(uint32_t shard) const {
+    return shard_partition(sizes.buckets[0]->id, shard, 8);
+  }
+  uint64_t bytes_of(const std::set<PartitionId>& partitions) const {
+    uint64_t bytes = 0;
+    for (uint32_t shard = 0; shard < 8; ++shard)
+      bytes += partitions.contains(partition_of(shard)) ? 100 : 0;
+    return bytes;
+  }
+
   std::optional<api::ReducedRedundancy> reduced() const {
     return reduced_redundancy(layout, nodes, &sizes);
   }
@@ -40,7 +53,8 @@ TEST_CASE_FIXTURE(FourNodes, "the data of an unreachable node has reduced redund
   nodes[3].silent = true;
   REQUIRE(reduced());
   EXPECT(reduced()->partitions == 4);
-  EXPECT(reduced()->bytes == 400);
+  EXPECT(reduced()->bytes == bytes_of({1, 3, 5, 7}));
+  EXPECT(reduced()->bytes > 0);
   EXPECT(reduced()->fewest_copies == 2);
   EXPECT_FALSE(reduced()->upper_bound);
   nodes[0].state = "dead";
@@ -49,15 +63,15 @@ TEST_CASE_FIXTURE(FourNodes, "the data of an unreachable node has reduced redund
 }
 
 TEST_CASE_FIXTURE(FourNodes, "blocks that a node has not checked do not count as copies") {
-  nodes[2].gaps.unchecked = {2};
+  nodes[0].gaps.unchecked = {partition_of(0)};
   REQUIRE(reduced());
-  EXPECT(reduced()->bytes == 100);
+  EXPECT(reduced()->bytes == bytes_of({partition_of(0)}));
   EXPECT(reduced()->upper_bound);
 }
 
 TEST_CASE_FIXTURE(FourNodes, "partitions that were not counted make the sizes unknown") {
   nodes[3].silent = true;
-  sizes.silent = {1};
+  sizes.silent = {partition_of(0)};
   EXPECT_FALSE(reduced()->bytes);
   EXPECT(contents_of(sizes, {})->partial);
   sizes.holds.clear();
