@@ -5,6 +5,10 @@ import os
 import pytest
 from local import LocalCluster
 
+# Status and doctor wrap at COLUMNS, which readline exports without updating os.environ.
+os.environ.pop("COLUMNS", None)
+os.unsetenv("COLUMNS")
+
 
 @pytest.fixture
 def new_cluster(request):
