@@ -130,8 +130,9 @@ Task<Result<MemoryLease>> MemoryShare::acquire(Waiter& waiter, TimePoint deadlin
     settle();  // a smaller one behind it may fit
   }
   if (!waiter.granted_)
-    co_return fail(ErrorCode::kOverloaded,
-                   "too much data is in transit on this node; try again, or increase memory_cap");
+    co_return fail(
+        ErrorCode::kOverloaded,
+        "this node has no memory left for data transfers; try again, or increase memory_cap");
   co_return MemoryLease(state_, waiter.bytes_);
 }
 

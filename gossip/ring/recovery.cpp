@@ -109,7 +109,7 @@ Remains remains_without(const LayoutState& state, const std::vector<NodeId>& los
 Result<LayoutState> recovered_layout(const LayoutState& state, const std::vector<NodeId>& lost,
                                      ClusterId fresh) {
   if (state.epoch > UINT32_MAX - 2 * kRecoveryEpochs)
-    return fail(ErrorCode::kInvalid, "this cluster has been recovered too many times");
+    return fail(ErrorCode::kInvalid, "this cluster has reached the maximum number of recoveries");
   LayoutState next = state;
   next.cluster = fresh;
   next.epoch = (state.epoch / kRecoveryEpochs + 1) * kRecoveryEpochs;

@@ -61,8 +61,7 @@ void BlockDebts::recovered(BlockKey key) {
   batch.put(debt_key(key), "");
   Status kept = kv_.write_unlogged(std::move(batch));
   if (!kept)
-    log_warn("cannot schedule a check of the copies of a recovered block: {}",
-             to_string(kept.error()));
+    log_warn("cannot schedule a replica check for a recovered block: {}", to_string(kept.error()));
 }
 
 void BlockDebts::settled(const BlockMessage& message) {
@@ -253,7 +252,7 @@ Task<void> BlockDebts::settle(BlockKey key, Round& round, bool announce) {
     one.push_back(key);
     const Status dropped = co_await segments_.forget(std::move(one));
     if (!dropped) {
-      log_debug("cannot delete the local copy of a delivered block yet: {}",
+      log_debug("cannot delete the local copy of a transferred block, will retry: {}",
                 to_string(dropped.error()));
       co_return;
     }

@@ -167,7 +167,8 @@ bool BlockIndex::has(const BlockKey& key, uint32_t count) const {
 // A row that cannot be read says nothing of the version, only that this node cannot take it.
 Status BlockIndex::may_be_named(VersionId version) const {
   TRY(std::optional<KvValue> row, kv_.get(refused_store_key(version)));
-  if (row) return fail(ErrorCode::kStale, "the blocks of this version have been reclaimed");
+  if (row)
+    return fail(ErrorCode::kStale, "the blocks of this object version have been garbage-collected");
   return {};
 }
 

@@ -44,7 +44,7 @@ Task<Result<PeerMessage>> ask_about_no_block(Peers& peers, NodeId node, TimePoin
 Status covered_by(std::string_view answer) {
   if (answer.empty() || is_covered(static_cast<Holding>(answer[0]))) return {};
   return fail(ErrorCode::kConflict,
-              "the node has not yet computed its share of an erasure-coded block");
+              "the node has not yet computed its shard of an erasure-coded block");
 }
 
 }  // namespace

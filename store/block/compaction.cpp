@@ -117,8 +117,7 @@ Task<Status> Compaction::compact(uint64_t segment) {
   }
   // The copies that the walk has relied on may be among them.
   if (files_.changes() != changes)
-    co_return fail(ErrorCode::kUnavailable,
-                   "segment files disappeared or reappeared during compaction");
+    co_return fail(ErrorCode::kUnavailable, "the set of segment files changed during compaction");
   CO_TRY_STATUS(co_await remove_segment(segment));
   co_await tiers_.active(tiers_.of_dir(dir)).freed(dir);
   co_return Status();

@@ -32,7 +32,8 @@ Result<ExpiringRefusal> ExpiringRefusal::decode(std::string_view key, std::strin
   Reader ids(value);
   while (ids.ok() && !ids.done()) row.segments.insert(ids.u64());
   if (!ids.ok() || row.key() != key)
-    return fail(ErrorCode::kCorrupt, "cannot decode the expiry record of a reclaimed version");
+    return fail(ErrorCode::kCorrupt,
+                "corrupt metadata record: cannot decode the expiry of a deletion record");
   return row;
 }
 

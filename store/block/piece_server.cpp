@@ -49,7 +49,8 @@ Task<Result<PeerMessage>> PieceServer::take(NodeId from, BlockMessage message, B
   const uint32_t offset = message.offset;
   if (assembly->missing > 0 && !assembly->pieces.contains(offset)) {
     if (offset + piece.size() > assembly->bytes.size() || piece.size() > assembly->missing)
-      co_return fail(ErrorCode::kInvalid, "a received piece exceeds the bounds of its block");
+      co_return fail(ErrorCode::kInvalid,
+                     "invalid message from another node: data extends beyond the end of the block");
     assembly->last_piece = clock_.now();
     arrivals_.progress(key, from);
     assembly->pieces.insert(offset);

@@ -59,7 +59,8 @@ Task<Result<std::string>> PieceTransfer::send(NodeId node, BlockMessage put, Blo
   sending.message.kind = BlockMessageKind::kDropPieces;
   peers_.tell(node, PeerService::kBlock, encode_block_message(sending.message));
   if (!sent) co_return tl::unexpected<Error>(sent.error());
-  co_return fail(ErrorCode::kUnavailable, "the receiving node lost part of the block");
+  co_return fail(ErrorCode::kUnavailable,
+                 "the receiving node no longer has the partially transferred block");
 }
 
 // The receiver would otherwise start to fetch a block that waits here, and reject its pieces.

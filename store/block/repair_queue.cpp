@@ -194,7 +194,8 @@ Task<Status> RepairQueue::repair_one(BlockKey key) {
   if (!done && search.refusing > 0 && search.lacking == replicas.others.size() && unchanged) {
     done = true;
     log_info(
-        "skipping the repair of block {} {}: no replica has it, and its version has been reclaimed",
+        "skipping the repair of block {} {}: no replica has the block, and its object version has "
+        "been garbage-collected",
         key.id.version.hex(), key.id.index);
   }
   if (!done && !may_come && search.lacking + search.damaged == replicas.others.size() &&

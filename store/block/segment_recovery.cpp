@@ -116,7 +116,8 @@ Status SegmentRecovery::read_rows() {
     segment.end = r.u64();
     segment.used = r.u64();
     segment.dead = r.u64();
-    if (!r.done()) return fail(ErrorCode::kCorrupt, "cannot decode a segment row");
+    if (!r.done())
+      return fail(ErrorCode::kCorrupt, "cannot decode the metadata record of a segment");
   }
   return rows->status();
 }

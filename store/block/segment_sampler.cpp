@@ -80,9 +80,8 @@ Task<Status> SegmentSampler::sample_segment(uint64_t segment, Sample& sample) {
     if (!found && !found.is(ErrorCode::kIo)) co_return tl::unexpected(std::move(found).error());
     if (!found && searches < kSampleSearchesMax) continue;
     if (found && (!is_counted || changes != files_.changes()))
-      co_return fail(ErrorCode::kUnavailable, "segment files have changed and are being recounted");
-    sample.damage =
-        found ? path + " is missing records that were written to it" : found.error().message;
+      co_return fail(ErrorCode::kUnavailable, "segment files have changed and are being rescanned");
+    sample.damage = found ? path + " is missing previously written records" : found.error().message;
     co_return Status();
   }
 }

@@ -121,7 +121,7 @@ Task<Result<uint64_t>> SegmentWatch::follow_changes(bool recounts) {
   CO_TRY(const uint64_t missing, co_await damaged_.report_missing());
   uses_summary_ = false;
   if (changes == counted_) co_return 0;
-  if (missing == 0) log_info("segment files disappeared or reappeared; no blocks are missing now");
+  if (missing == 0) log_info("the set of segment files has changed; no blocks are missing");
   counted_ = changes, looks_since_change_ = 0;
   if (on_change) on_change();
   co_return missing;

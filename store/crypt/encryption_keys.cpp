@@ -236,8 +236,9 @@ Task<Result<std::string>> EncryptionKeys::sealed_by_service(std::string service_
   ServiceSealed sealed{std::move(service_key), made.sealed};
   CO_TRY(std::string opened, co_await service->open(std::move(sealed)));
   if (opened != made.key || opened.size() != kClusterKeyBytes)
-    co_return fail(ErrorCode::kUnavailable,
-                   "the key management service generated a key but did not decrypt it correctly");
+    co_return fail(
+        ErrorCode::kUnavailable,
+        "the key management service failed to correctly decrypt a key that it generated");
   co_return std::move(made.sealed);
 }
 

@@ -56,10 +56,8 @@ class SealedRows : public SealedTable {
     Status sure = co_await tables_.confirm(deadline);
     if (!sure.is(ErrorCode::kUnavailable)) co_return sure;
     const std::string noun = kind_.noun;
-    co_return fail(
-        ErrorCode::kUnavailable,
-        "too few nodes are responding to confirm that this node has the current list of " + noun +
-            "s");
+    co_return fail(ErrorCode::kUnavailable,
+                   "too few nodes are responding to verify the list of " + noun + "s");
   }
 
   // Adds the row, or replaces the one of its name. Errors: kInvalid (its name), kTooLarge (there

@@ -36,7 +36,7 @@ void ProfileWalk::add_extent(const rows::Extent& extent, const std::string& stor
 Task<Status> ProfileWalk::add_object(std::string_view row, bool available) {
   rows::HeadRow head;
   if (!head.ParseFromArray(row.data(), static_cast<int>(row.size())))
-    co_return fail(ErrorCode::kCorrupt, "cannot decode an object row");
+    co_return fail(ErrorCode::kCorrupt, "cannot decode object metadata");
   if (head.inline_body()) co_return Status();
   StorageProfile profile = classes_.profile_of(head.storage_class());
   if (available) profile.coded = false;  // a site that is cut off has to read alone

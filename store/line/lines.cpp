@@ -128,8 +128,8 @@ Status Lines::check(const Running& running) const {
     return fail(ErrorCode::kCancelled, "the copy is no longer needed");
   const Lane& lane = running.lane;
   if (now - running.began >= kTransferTimeMax)
-    return fail(ErrorCode::kTimeout, "a block transfer timed out on the network link to node " +
-                                         node_name(transfer.node));
+    return fail(ErrorCode::kTimeout,
+                "timed out transferring a block to or from node " + node_name(transfer.node));
   if (!lane.unanswered.empty() &&
       now - std::max({running.began, lane.answered, *lane.unanswered.begin()}) >= transfer.patience)
     return fail(ErrorCode::kTimeout, "data transfer has stalled on the network link to node " +

@@ -304,7 +304,8 @@ Task<Result<MergedReply>> LocalRows::answer(MergedRequest q) {
       break;
     case MergedVerb::kReadAttachment: {
       if (q.attachments.empty())
-        co_return fail(ErrorCode::kInvalid, "the request does not specify an attachment");
+        co_return fail(ErrorCode::kInvalid,
+                       "invalid message from another node: missing attachment name");
       const Attachment& one = q.attachments[0];
       CO_TRY(auto stored, kv_.get(attachment_store_key(q.key.partition, one.owner, one.suffix)));
       if (stored) reply.text = std::move(stored->bytes);

@@ -27,7 +27,9 @@ Task<Result<MergedRow>> MergedRows::look_up(RegisterKey key, TimePoint deadline)
 Task<Result<ReadResult>> MergedRows::read(RegisterKey key, bool with_inline, Fence,
                                           TimePoint deadline) {
   const MergedTable* of = local_.table(key.table);
-  if (!of) co_return fail(ErrorCode::kInvalid, "the table does not belong to an available bucket");
+  if (!of)
+    co_return fail(ErrorCode::kInvalid,
+                   "internal error: table does not support 'available' consistency");
   PartitionId partition = key.partition;
   CO_TRY(MergedRow row, co_await look_up(std::move(key), deadline));
   ReadResult result;
@@ -167,8 +169,10 @@ Task<Result<std::string>> MergedRows::read_attachment(PartitionId partition, Ver
     if (reply && replica) without.push_back(node);
   }
   if (without.size() == at.all.size())
-    co_return fail(ErrorCode::kNotFound, "no replica has the attachment");
-  co_return fail(ErrorCode::kUnavailable, "none of the responding replicas has the attachment");
+    co_return fail(ErrorCode::kNotFound,
+                   "the object's manifest or inline data was not found on any replica");
+  co_return fail(ErrorCode::kUnavailable,
+                 "the object's manifest or inline data was not found on any responding replica");
 }
 
 // ---- deletion of a bucket

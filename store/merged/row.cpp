@@ -102,7 +102,10 @@ std::string encode_merged(const MergedRow& row) {
 
 Result<MergedRow> decode_merged(std::string_view bytes) {
   Reader r(bytes);
-  auto bad = [] { return fail(ErrorCode::kCorrupt, "malformed row in an available bucket"); };
+  auto bad = [] {
+    return fail(ErrorCode::kCorrupt,
+                "corrupt metadata record in a bucket with 'available' consistency");
+  };
   if (r.u8() != kRowFormat) return bad();
   MergedRow row;
   // As many as there are bytes for: a join may have more than any single write keeps.

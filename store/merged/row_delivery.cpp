@@ -35,8 +35,9 @@ Job RowDelivery::job() {
   job.progress = [this] {
     JobProgress progress;
     if (local_.hints() + owed_count_ > 0)
-      progress.doing = fmt::format("{} in available buckets waiting to be sent to replicas",
-                                   human_count(local_.hints() + owed_count_, "row"));
+      progress.doing =
+          fmt::format("{} waiting to be replicated in buckets with 'available' consistency",
+                      human_count(local_.hints() + owed_count_, "row"));
     return progress;
   };
   return job;
@@ -116,7 +117,7 @@ Task<Status> RowDelivery::hand_over_one(std::string hint, RegisterKey key) {
   }
   if (!all || !at.sets.quorum(have))
     co_return fail(ErrorCode::kUnavailable,
-                   "cannot hand over a row: too few replicas are responding");
+                   "cannot transfer metadata: too few replicas are responding");
   CO_TRY(auto now, kv_.get(hint));
   if (!now || now->bytes != kept->bytes) co_return Status();  // written meanwhile: again later
   WriteBatch batch;

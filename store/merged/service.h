@@ -59,7 +59,8 @@ class MergedRows final : public Registers, public PeerHandler {
   Task<Status> fence(PartitionId, Fence, TimePoint) override { co_return Status(); }
   // Nothing here is locked up to a date.
   Task<Result<std::vector<WallTime>>> clocks(PartitionId, TimePoint) override {
-    co_return fail(ErrorCode::kNotImplemented, "available buckets do not support clock queries");
+    co_return fail(ErrorCode::kNotImplemented,
+                   "internal error: clock queries are not supported with 'available' consistency");
   }
   Result<LocalState> local(const RegisterKey& key) override;
 

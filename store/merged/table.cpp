@@ -6,7 +6,8 @@ namespace covey {
 
 Result<RegisterTable::Write> MergedTable::apply(const std::optional<std::string>&,
                                                 const Mutation&) const {
-  return fail(ErrorCode::kInvalid, "rows of available buckets do not accept proposals");
+  return fail(ErrorCode::kInvalid,
+              "internal error: consensus writes are not supported with 'available' consistency");
 }
 
 std::optional<std::pair<VersionId, std::string>> MergedTable::inline_attachment(

@@ -103,7 +103,9 @@ Result<std::string> MergedWrites::change(const MergedTable& table, const Registe
 Task<Result<std::string>> MergedWrites::coordinate(RegisterKey key, Mutation mutation,
                                                    TimePoint deadline) {
   const MergedTable* of = local_.table(key.table);
-  if (!of) co_return fail(ErrorCode::kInvalid, "the table does not belong to an available bucket");
+  if (!of)
+    co_return fail(ErrorCode::kInvalid,
+                   "internal error: table does not support 'available' consistency");
   MergedRequest question;
   question.key = key;
   CO_TRY(MergedCalls::Gathered seen, co_await calls_.gather(std::move(question), deadline));

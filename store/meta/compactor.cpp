@@ -72,7 +72,8 @@ Task<Status> Compactor::after_step(WorkBudget& budget, uint64_t copied_bytes) {
   CO_TRY_STATUS(co_await budget.rest(copied_bytes - std::exchange(copied_bytes_, copied_bytes)));
   // New rows may come faster than they are copied.
   if (const RowSpace now = lmdb_.space(); now.reusable_bytes < now.used_bytes / 2)
-    co_return fail(ErrorCode::kCancelled, "new rows have filled the unused space");
+    co_return fail(ErrorCode::kCancelled,
+                   "compaction is no longer needed: new metadata has reused the free space");
   co_return co_await check_room();
 }
 
@@ -82,11 +83,11 @@ Task<Status> Compactor::check_room() {
   const uint64_t wanted = rows.used_bytes - std::min(rows.used_bytes, copied_bytes_) +
                           snapshot_reserve(disk.total_bytes) + kCompactLeavesBytes;
   if (disk.free_bytes >= wanted) co_return Status();
-  co_return fail(
-      ErrorCode::kNoSpace,
-      fmt::format(
-          "{} has {} free, but compaction requires {}; it would shrink the metadata file by {}",
-          dir_, human_size(disk.free_bytes), human_size(wanted), human_size(rows.reusable_bytes)));
+  co_return fail(ErrorCode::kNoSpace,
+                 fmt::format("{} has {} free, but compaction requires {}; compaction would shrink "
+                             "the metadata file by {}",
+                             dir_, human_size(disk.free_bytes), human_size(wanted),
+                             human_size(rows.reusable_bytes)));
 }
 
 }  // namespace covey

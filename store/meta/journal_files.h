@@ -37,8 +37,8 @@ struct JournalOptions {
 
 // Of a damaged journal.
 inline constexpr std::string_view kRebuildAdvice =
-    "this node may have lost metadata and must not vote; run `covey meta rebuild --node --replace` "
-    "to rejoin the cluster under a new ID";
+    "this node may have lost metadata and cannot take part in a quorum; run `covey meta rebuild "
+    "--node --replace` to rejoin the cluster under a new ID";
 
 struct JournalFile {
   std::string path;

@@ -42,7 +42,7 @@ Task<void> JournalUpkeep::archive_closed() {
     bool skip = !kept && !kept.is(ErrorCode::kIo);
     if (skip) {
       if (!std::exchange(skip_told_, true))
-        log_warn("cannot archive a metadata journal file for rebuilds: {}", kept.error().message);
+        log_warn("cannot archive a metadata journal file: {}", kept.error().message);
       files_.skip_archiving();
     } else if (!kept) {
       durability_.stop(kept.error());

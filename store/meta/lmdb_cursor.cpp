@@ -99,7 +99,8 @@ void LmdbCursor::settle(size_t level, int rc, std::string_view rest) {
                                                       stored, walks_))
       return stop_at(row_is_cold().value());
     if (!row_intact(kind_at(level), lmdb_key, stored)) return corrupt("checksum mismatch");
-    if (level == 0 && !last_.empty() && lmdb_key <= last_) return corrupt("a page is out of order");
+    if (level == 0 && !last_.empty() && lmdb_key <= last_)
+      return corrupt("keys in a page are out of order");
     if (level == 0) last_ = lmdb_key;
     std::string_view chunk = lmdb_key.substr(name_space_[level].size());
     value_ = stored.substr(kRowCrcBytes);

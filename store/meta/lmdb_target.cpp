@@ -110,7 +110,7 @@ Status check_absence(MDB_cursor* cursor, RowKind kind, std::string_view key, int
   };
   MDB_val before, before_data;
   if (rc == MDB_SUCCESS) {
-    if (view_of(next) <= key) return row_corrupt(key, "a page is out of order");
+    if (view_of(next) <= key) return row_corrupt(key, "keys in a page are out of order");
     if (!intact(next, next_data)) return row_corrupt(view_of(next), "an adjacent row is damaged");
     rc = mdb_cursor_get(cursor, &before, &before_data, MDB_PREV);
   } else if (rc == MDB_NOTFOUND) {
@@ -124,7 +124,7 @@ Status check_absence(MDB_cursor* cursor, RowKind kind, std::string_view key, int
   }
   if (rc == MDB_NOTFOUND) return {};
   TRY_STATUS(lmdb_error(rc, "looking up a row"));
-  if (view_of(before) >= key) return row_corrupt(key, "a page is out of order");
+  if (view_of(before) >= key) return row_corrupt(key, "keys in a page are out of order");
   if (!intact(before, before_data))
     return row_corrupt(view_of(before), "an adjacent row is damaged");
   return {};

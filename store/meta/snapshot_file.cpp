@@ -161,8 +161,7 @@ Task<Result<KvSnapshot>> write_snapshot(Disk& disk, Clock& clock, SnapshotSource
     auto found = co_await read_snapshot(disk, fresh, {}, std::move(go_on));
     if (!found) done = tl::unexpected<Error>(found.error());
     if (found && found->rows != snapshot.rows)
-      done =
-          fail(ErrorCode::kCorrupt, fresh + " does not contain the rows that were written to it");
+      done = fail(ErrorCode::kCorrupt, fresh + " failed verification after it was written");
   }
   if (done) done = co_await disk.rename(fresh, path);
   if (done) done = co_await disk.sync_dir(folder_of(path));

@@ -237,8 +237,7 @@ Snapshots::Progress Snapshots::progress() const {
   progress.trouble = trouble_;
   if (short_of_space_ && trouble_.empty())
     progress.trouble =
-        "the data disk is low on space, so no new snapshots or journals are being saved for "
-        "rebuilds";
+        "the data disk is low on space; metadata snapshots and journal archiving are suspended";
   return progress;
 }
 

@@ -88,7 +88,9 @@ std::optional<Acceptor::Outcome> Acceptor::fenced(PartitionId partition, const F
   Reader r((*stored)->bytes);
   r.u8();  // format
   uint64_t lowest = r.u64();
-  if (!r.done()) return refusal(Error{ErrorCode::kCorrupt, "malformed bucket fence", {}});
+  if (!r.done())
+    return refusal(
+        Error{ErrorCode::kCorrupt, "corrupt metadata record: invalid bucket generation", {}});
   if (is_newer) *is_newer = fence.generation > lowest;
   if (fence.generation >= lowest) return std::nullopt;
   Outcome out;
@@ -308,9 +310,10 @@ std::optional<Acceptor::Outcome> Acceptor::without_data(TableId id, std::string_
     auto refused = kv_.get(refused_store_key(version));
     if (!refused) return refusal(refused.error());
     if (*refused)
-      return refusal(Error{ErrorCode::kUnavailable,
-                           "the data for this write has expired and was discarded; send it again",
-                           {}});
+      return refusal(
+          Error{ErrorCode::kUnavailable,
+                "the uploaded data expired before the write was committed; retry the upload",
+                {}});
   }
   return std::nullopt;
 }

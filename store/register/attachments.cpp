@@ -17,7 +17,9 @@ Task<Result<std::string>> look_for_attachment(ReplicaCalls& calls, ReplicasRef a
   request.epoch = at->epoch;
   request.key.partition = partition;
   request.name = {owner, std::move(suffix)};
-  Error error{ErrorCode::kUnavailable, "none of the responding replicas has the attachment", {}};
+  Error error{ErrorCode::kUnavailable,
+              "the object's manifest or inline data was not found on any responding replica",
+              {}};
   for (const NodeId& node : calls.nearest(*at)) {
     Reply reply =
         co_await calls.ask(node, request, calls.within(*at, kAttachmentReadStep, deadline));
@@ -40,7 +42,8 @@ Task<Result<std::string>> read_attachment(ReplicaCalls& calls, PartitionId parti
     auto text = co_await look_for_attachment(calls, at, partition, owner, suffix, deadline, search);
     if (text) co_return text;
     if (takes_part && at->sets.quorum(search.without) && !text.is(ErrorCode::kCorrupt))
-      co_return fail(ErrorCode::kNotFound, "the attachment was not found on a quorum of replicas");
+      co_return fail(ErrorCode::kNotFound,
+                     "the object's manifest or inline data was not found on a quorum of replicas");
     if (!search.epochs_differ || !calls.in_time(deadline)) co_return text;
     co_await calls.pause(kLayoutRetryPause);
   }

@@ -91,7 +91,7 @@ Result<Entry> decode_entry(std::string_view bytes) {
   Entry entry;
   const uint8_t format = r.u8();
   if (format != kEntryFormat && format != kHeadFormat)
-    return fail(ErrorCode::kCorrupt, "unknown register row format");
+    return fail(ErrorCode::kCorrupt, "unknown metadata record format");
   uint8_t flags = r.u8();
   entry.tombstone = flags & kTombstoneFlag;
   entry.committed = flags & kCommittedFlag;
@@ -99,25 +99,26 @@ Result<Entry> decode_entry(std::string_view bytes) {
   entry.rank = read_rank(r);
   size_t operations = r.u8();
   if (!r.ok() || (flags & ~kFlagsKnown) != 0 || operations > kEntryOperationsMax)
-    return fail(ErrorCode::kCorrupt, "malformed register row header");
+    return fail(ErrorCode::kCorrupt, "corrupt metadata record: invalid header");
   for (size_t i = 0; i < operations; ++i) {
     auto id = OperationId::from_bytes(r.raw(OperationId::kSize));
-    if (!id) return fail(ErrorCode::kCorrupt, "truncated operation list in a register row");
+    if (!id) return fail(ErrorCode::kCorrupt, "corrupt metadata record: truncated operation list");
     entry.operations.push_back(*id);
   }
   uint64_t names = r.varint();
   if (names > kEntryNamesMax)
-    return fail(ErrorCode::kCorrupt, "invalid attachment count in a register row");
+    return fail(ErrorCode::kCorrupt, "corrupt metadata record: invalid attachment count");
   for (uint64_t i = 0; i < names; ++i) {
     auto owner = VersionId::from_bytes(r.raw(VersionId::kSize));
     std::string_view suffix = r.bytes();
-    if (!owner || !r.ok()) return fail(ErrorCode::kCorrupt, "truncated register row");
+    if (!owner || !r.ok())
+      return fail(ErrorCode::kCorrupt, "corrupt metadata record: unexpected end of data");
     entry.names.push_back({*owner, std::string(suffix)});
   }
   if (format == kHeadFormat && !read_companion_names(r, entry.companions))
-    return fail(ErrorCode::kCorrupt, "malformed companion list in a register row");
+    return fail(ErrorCode::kCorrupt, "corrupt metadata record: invalid list of related records");
   if (entry.committed) entry.companions.clear();
-  if (!r.ok()) return fail(ErrorCode::kCorrupt, "truncated register row");
+  if (!r.ok()) return fail(ErrorCode::kCorrupt, "corrupt metadata record: unexpected end of data");
   entry.row = std::string(r.rest());
   return entry;
 }
@@ -143,7 +144,7 @@ Result<EntryView> view_entry(std::string_view bytes) {
   }
   const bool known = format == kEntryFormat || format == kHeadFormat;
   if (!r.ok() || !known || (flags & ~kFlagsKnown) != 0)
-    return fail(ErrorCode::kCorrupt, "malformed register row header");
+    return fail(ErrorCode::kCorrupt, "corrupt metadata record: invalid header");
   view.row = r.rest();
   return view;
 }
@@ -169,7 +170,7 @@ Result<PartitionState> decode_partition_state(std::string_view bytes) {
   state.promised = read_ballot(r);
   state.floor = read_rank(r);
   if (!r.done() || format != kPartitionFormat)
-    return fail(ErrorCode::kCorrupt, "malformed partition promise record");
+    return fail(ErrorCode::kCorrupt, "corrupt metadata record: invalid partition election state");
   return state;
 }
 

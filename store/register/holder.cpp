@@ -66,7 +66,7 @@ Task<bool> Holder::take_turn(std::string store_key, TimePoint deadline) {
 Task<Result<std::string>> Holder::execute_locked(RegisterKey key, std::string store_key,
                                                  Mutation mutation, TimePoint deadline) {
   const RegisterTable* table = tables_.find(key.table);
-  if (!table) co_return fail(ErrorCode::kInvalid, "no such register table");
+  if (!table) co_return fail(ErrorCode::kInvalid, "internal error: unknown metadata table");
   const bool blind = table->blind(mutation);
   Error error = no_quorum();
   for (int tries = 0; tries < kMutationAttemptsMax; ++tries) {
@@ -80,7 +80,7 @@ Task<Result<std::string>> Holder::execute_locked(RegisterKey key, std::string st
       co_return fail(ErrorCode::kStale, "the leadership of the partition has changed");
     CO_TRY(Ballot ballot, co_await takeovers_.hold(key.partition, deadline));
     if (mutation.up_to && *mutation.up_to < ballot && !SEEDED_BUG("register-proposal-unbound"))
-      co_return fail(ErrorCode::kConflict, "the partition leader has a newer ballot",
+      co_return fail(ErrorCode::kConflict, "the request was superseded by a newer leader election",
                      std::string(kBallotAbove));
     if (!writer_.knows_fence(key.partition, ballot, mutation.fence)) {
       const Status open = co_await writer_.learn_fence(key, ballot, mutation.fence, deadline);

@@ -26,7 +26,7 @@ bool contains(const Entry& entry, const OperationId& id) {
 Task<Attempt<void>> Holder::resolve(RegisterKey key, Lost lost, bool can_repeat,
                                     TimePoint deadline) {
   if (SEEDED_BUG("register-in-doubt-forgotten"))
-    co_return fail(ErrorCode::kUnknownOutcome, "the ballot was retained");
+    co_return fail(ErrorCode::kUnknownOutcome, "the outcome of the write is unknown");
   if (!SEEDED_BUG("register-look-up-same-ballot")) holdings_.drop(key.partition, lost.rank.ballot);
   const Found found = co_await look_up(std::move(key), std::move(lost), deadline);
   if (found == Found::kYes) co_return Attempt<void>();
@@ -111,7 +111,7 @@ Task<Result<Companions>> Holder::beneath(PartitionId partition, Ballot ballot, C
     RegisterKey key{name.table, partition, name.key};
     CO_TRY(KeyState state, co_await learner_.learn(std::move(key), ballot, deadline));
     if (state.present && state.entry.rank >= attempt)
-      co_return fail(ErrorCode::kStale, "the write reached a replica");
+      co_return fail(ErrorCode::kStale, "a replica has already accepted this write or a later one");
     if (!state.present) state.entry.tombstone = true;
     rows.push_back({std::move(name), std::move(state.entry)});
   }

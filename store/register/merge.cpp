@@ -27,7 +27,8 @@ Task<Result<std::vector<Merged>>> Replica::merge(PartitionId partition, uint32_t
   std::vector<Merged> merged;
   for (const MergeRow& row : rows) {
     if (row.key.partition != partition || !row.entry.committed)
-      co_return fail(ErrorCode::kInvalid, "cannot merge an uncommitted row");
+      co_return fail(ErrorCode::kInvalid,
+                     "internal error: cannot merge an uncommitted metadata record");
     CO_TRY(Merged one, acceptor_.merge(row.key, row.entry, row.attachments, batch));
     merged.push_back(one);
     holdings_.heard(row.key, row.entry.rank.ballot);

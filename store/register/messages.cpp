@@ -397,7 +397,7 @@ Result<std::unique_ptr<Request>> decode_request(std::string_view bytes) {
   if (good) with_type_of(verb, [&]<class T>() { good = read_fields(r, q->as<T>()); });
   if (!good || !r.done())
     return fail(ErrorCode::kInvalid,
-                "malformed register message; check that all nodes are running the same version");
+                "malformed metadata request; check that all nodes are running the same version");
   return q;
 }
 
@@ -471,7 +471,7 @@ Result<Reply> decode_reply(std::string_view bytes) {
   }
   if (!good || !r.done())
     return fail(ErrorCode::kCorrupt,
-                "malformed register reply; check that all nodes are running the same version");
+                "malformed metadata reply; check that all nodes are running the same version");
   return reply;
 }
 

@@ -229,7 +229,7 @@ class RegisterTable {
   };
   // Errors: kCorrupt.
   virtual Result<Joined> join(std::string_view mine, std::string_view theirs) const {
-    return fail(ErrorCode::kInvalid, "rows of this table cannot be merged");
+    return fail(ErrorCode::kInvalid, "internal error: rows of this table cannot be merged");
   }
 };
 

@@ -101,7 +101,8 @@ Acceptor::Outcome Replica::outcome_of(const Request& request) {
         Acceptor::Outcome here = acceptor_.read(q.key, Want::kRow, q.fence);
         if (here.reply.answer != Answer::kYes) return here;
         if (!q.guard.base->covers(summary_of(here.reply)))
-          return refusal(Error{ErrorCode::kConflict, "this replica has a newer row", {}});
+          return refusal(
+              Error{ErrorCode::kConflict, "this replica has newer metadata for the key", {}});
       }
       const uint32_t epoch = placement_.epoch();
       if (!q.repair)
@@ -127,7 +128,8 @@ Acceptor::Outcome Replica::outcome_of(const Request& request) {
       return acceptor_.fence(request.key.partition, request.as<FenceRequest>().fence);
     default: break;
   }
-  return refusal(Error{ErrorCode::kInvalid, "invalid request type for a replica", {}});
+  return refusal(
+      Error{ErrorCode::kInvalid, "invalid message from another node: unexpected request type", {}});
 }
 
 Task<Reply> Replica::finish(Acceptor::Outcome outcome) {

@@ -69,7 +69,8 @@ Task<Result<uint32_t>> raise_boot(Kv& kv) {
   if (stored) {
     Reader r(stored->bytes);
     boot = r.u32();
-    if (!r.done()) co_return fail(ErrorCode::kCorrupt, "the stored boot epoch is malformed");
+    if (!r.done())
+      co_return fail(ErrorCode::kCorrupt, "corrupt metadata record: invalid restart counter");
   }
   if (boot == 0 || !SEEDED_BUG("register-boot-reused")) ++boot;
   std::string value;
@@ -256,7 +257,7 @@ Task<Reply> RegisterService::serve_proposal(NodeId from, ProposeRequest& request
   const uint32_t boot = request.from_boot;
   const uint64_t number = request.number;
   ProposalBook::Meeting met = proposed_.meet(from, boot, number);
-  if (!met.served) co_return refuse(ErrorCode::kTimeout, "the proposal arrived too late");
+  if (!met.served) co_return refuse(ErrorCode::kTimeout, "the forwarded write request has expired");
   if (!met.first && SEEDED_BUG("register-proposal-twice"))
     co_return co_await serve_placed(from, request);
   if (met.first) {
@@ -266,7 +267,7 @@ Task<Reply> RegisterService::serve_proposal(NodeId from, ProposeRequest& request
   }
   TimePoint until = clock_.after(std::chrono::milliseconds(request.budget_ms));
   bool ended = co_await met.served->done.wait_until(clock_, until);
-  if (!ended) co_return refuse(ErrorCode::kTimeout, "the proposal is still in progress");
+  if (!ended) co_return refuse(ErrorCode::kTimeout, "the forwarded write is still in progress");
   co_return *met.served->reply;
 }
 

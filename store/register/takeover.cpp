@@ -116,7 +116,7 @@ Task<Result<Takeovers::Promised>> Takeovers::prepare(PartitionId partition, Time
     if (own.is(ErrorCode::kCorrupt)) {
       // Nothing was done: another replica can hold it, with a quorum that does not need this one.
       co_return fail(ErrorCode::kUnavailable,
-                     "this replica's promise record is damaged: " + own.error().message,
+                     "cannot read this replica's election state: " + own.error().message,
                      std::string(kDamagedPromise));
     }
     if (!own) co_return tl::unexpected<Error>(own.error());

@@ -253,7 +253,8 @@ Task<void> RowWriter::raise_fence(PartitionId partition, Fence missed) {
   request.fence = missed;
   ++request.fence.generation;
   const Reply done = co_await replica_.answer(request);
-  if (done.answer != Answer::kYes) log_debug("cannot raise a bucket fence: {}", done.message);
+  if (done.answer != Answer::kYes)
+    log_debug("cannot update the bucket generation on this replica: {}", done.message);
 }
 
 Task<Result<std::vector<Attachment>>> RowWriter::attachments_of(PartitionId partition,

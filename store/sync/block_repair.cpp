@@ -220,11 +220,10 @@ Task<Status> BlockRepair::run_through(CatchUp& run) {
   run.place->lacking = run.place->lacking || has_needed;
   if (run.unrestored && lacks({partition, *run.unrestored})) {
     run.place->lacking = true;
-    co_return fail(
-        ErrorCode::kUnavailable,
-        fmt::format(
-            "block {} {} is erasure-coded, and a replica with a share of it is not responding",
-            run.unrestored->version.hex(), run.unrestored->index));
+    co_return fail(ErrorCode::kUnavailable,
+                   fmt::format("block {} {} is erasure-coded, and a node that stores one of its "
+                               "shards is not responding",
+                               run.unrestored->version.hex(), run.unrestored->index));
   }
   auto is_awaited = [&](const NodeId& node) {
     return topology_.layout()->replaced(node) || blocks_.restorer().may_come_back(partition, node);
@@ -307,7 +306,9 @@ Task<Result<FetchedBlock>> BlockRepair::restore(CatchUp& run, BlockKey key, Time
   Result<FetchedBlock> block = co_await blocks_.restorer().obtain(key, deadline);
   if (!block.is(ErrorCode::kUnavailable)) co_return block;
   const bool unneeded = co_await blocks_.restorer().is_given_back(key, deadline);
-  if (unneeded) co_return fail(ErrorCode::kNotFound, "the block's version has been reclaimed");
+  if (unneeded)
+    co_return fail(ErrorCode::kNotFound,
+                   "the block belongs to an object version that has been garbage-collected");
   if (!run.unrestored || !lacks({key.home, *run.unrestored})) run.unrestored = key.id;
   co_return block;
 }

@@ -110,7 +110,7 @@ Task<Status> HandOver::empty_arbiter(Scope& scope) {
     if (all_alive(topology_, takers(at))) {
       const Status done = co_await purge(p, runtime_.clock.after(kArbiterStep));
       if (!done)
-        log_debug("cannot hand over the blocks of partition {}: {}", p, to_string(done.error()));
+        log_debug("cannot transfer the blocks of partition {}: {}", p, to_string(done.error()));
     }
     left += blocks_.segments().index().bytes_of(p);
   }
@@ -136,7 +136,7 @@ Task<Status> HandOver::purge(PartitionId partition, TimePoint deadline) {
     more = found.size() == at_once;
     if (found.empty() || replicas.empty()) break;
     if (verified && runtime_.clock.now() >= deadline)
-      co_return fail(ErrorCode::kTimeout, "timed out before all blocks were handed over");
+      co_return fail(ErrorCode::kTimeout, "timed out before all blocks were transferred");
     after = found.back().id;
     std::vector<BlockId> ids;
     std::vector<BlockKey> keys;
@@ -189,7 +189,7 @@ Task<Status> HandOver::check_missing(PartitionId partition, Replicas at, TimePoi
     }
     missing_checked_[partition] = {at.epoch, ids.back()};
   } while (runtime_.clock.now() < deadline);
-  co_return fail(ErrorCode::kTimeout, "timed out before all blocks were handed over");
+  co_return fail(ErrorCode::kTimeout, "timed out before all blocks were transferred");
 }
 
 // As give(), and the node reads a few of the blocks. If one is bad, it has to read all of them.
@@ -242,7 +242,7 @@ Task<Status> HandOver::give(PartitionId partition, std::vector<BlockId> ids, Nod
   for (size_t i = 0; i < ids.size(); ++i) {
     if (is_covered(held[i])) continue;
     if (runtime_.clock.now() >= deadline)
-      co_return fail(ErrorCode::kUnavailable, "timed out before all blocks were handed over");
+      co_return fail(ErrorCode::kUnavailable, "timed out before all blocks were transferred");
     BlockKey key{partition, ids[i]};
     Status brought = co_await blocks_.transfer().bring(key, node);
     // Dropped here meanwhile, or found bad and set aside: there is nothing to hand over any more.

@@ -30,7 +30,8 @@ Task<void> LeftPartitions::purge(const Scope& scope) {
     if (deps_.purge_blocks)
       gone = co_await deps_.purge_blocks(partition, deps_.clock.after(kBlocksTurn));
     if (!gone) {
-      log_debug("partition {} cannot be handed over yet: {}", partition, to_string(gone.error()));
+      log_debug("cannot transfer partition {} to its new replicas yet: {}", partition,
+                to_string(gone.error()));
       continue;
     }
     std::function<bool()> go_on = [this, partition] { return has_left(partition); };

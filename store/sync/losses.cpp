@@ -63,7 +63,8 @@ void Losses::object_lost(ObjectName object) {
   if (objects_.size() >= kObjectsMax) return;
   auto [at, fresh] = objects_.try_emplace(std::move(object), runtime_.clock.wall_now());
   if (fresh)
-    log_error("{}: part of the object's data has no intact copy on any node", describe(at->first));
+    log_error("{}: some of the object's data is missing or corrupt on all nodes",
+              describe(at->first));
 }
 
 void Losses::block_lost(const BlockKey& block, WallTime since) {

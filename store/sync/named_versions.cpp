@@ -33,7 +33,7 @@ Result<NamesPage> garbage_page(Kv& kv, PartitionId home, const std::string& begi
     rows::GarbageRow garbage;
     std::string_view value = found->value();
     if (!garbage.ParseFromArray(value.data(), static_cast<int>(value.size())))
-      return fail(ErrorCode::kCorrupt, "cannot decode a garbage collection row");
+      return fail(ErrorCode::kCorrupt, "cannot decode a garbage collection record");
     if (garbage.partition() != home) continue;
     NamedData data;
     add_named(garbage, data);

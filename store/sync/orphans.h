@@ -70,7 +70,7 @@ class Orphans final : public PeerHandler {
     std::string question;
     Event done;
     Result<std::vector<Answer>> answers =
-        fail(ErrorCode::kConflict, "the rows are still being read");
+        fail(ErrorCode::kConflict, "the metadata scan is still in progress");
   };
   static std::string encode(const Question& question);
   static Result<Question> decode(std::string_view bytes);

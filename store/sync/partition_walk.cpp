@@ -13,7 +13,8 @@ std::string place_of(const RegisterKey& key) {
 }
 
 Result<RegisterKey> key_of(PartitionId partition, std::string_view place) {
-  if (place.empty()) return fail(ErrorCode::kInvalid, "empty row position");
+  if (place.empty())
+    return fail(ErrorCode::kInvalid, "invalid message from another node: empty metadata key");
   return RegisterKey{static_cast<TableId>(place[0]), partition, std::string(place.substr(1))};
 }
 
@@ -25,7 +26,8 @@ Result<uint64_t> fence_generation(std::string_view value) {
   Reader r(value);
   r.u8();  // format
   uint64_t generation = r.u64();
-  if (!r.done()) return fail(ErrorCode::kCorrupt, "malformed bucket fence");
+  if (!r.done())
+    return fail(ErrorCode::kCorrupt, "corrupt metadata record: invalid bucket generation");
   return generation;
 }
 

@@ -25,7 +25,7 @@ constexpr auto kPurgedTables = tables_with<[](TableTraits t) { return t.purged; 
 Task<Result<bool>> write_or_shrink(Kv& kv, WriteBatch batch, size_t& batch_bytes,
                                    const std::function<bool()>& go_on) {
   if (go_on && !go_on())
-    co_return fail(ErrorCode::kCancelled, "this node is a replica of the partition again");
+    co_return fail(ErrorCode::kCancelled, "the partition has been reassigned to this node");
   const Status written = co_await kv.write(std::move(batch));
   if (written.is(ErrorCode::kTooLarge) && batch_bytes > 1) {
     batch_bytes /= 2;

@@ -238,7 +238,7 @@ Task<void> Resync::trim_logs() {
 Task<void> Resync::sync_control(NodeId node) {
   Status synced = co_await control_.sync_with(node);
   if (!synced)
-    log_debug("cannot synchronize the control tables with {}: {}", short_name(node),
+    log_debug("cannot synchronize users, keys and settings with {}: {}", short_name(node),
               to_string(synced.error()));
 }
 

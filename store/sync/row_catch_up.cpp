@@ -47,7 +47,8 @@ Task<Result<RowSyncReport>> RowCatchUp::catch_up(PartitionId partition, TimePoin
                                                  Compare what) {
   const std::optional<Turns<PartitionId>::Turn> turn = co_await turns_.take(partition, deadline);
   if (!turn)
-    co_return fail(ErrorCode::kTimeout, "another task is already comparing the partition's rows");
+    co_return fail(ErrorCode::kTimeout,
+                   "another task is already comparing the partition's metadata");
   CO_TRY(Replicas at, peers_.place(partition));
   std::optional<Session> unkept;
   std::optional<Session>& session = paused ? *paused : unkept;
@@ -75,7 +76,7 @@ Task<Result<RowSyncReport>> RowCatchUp::catch_up(PartitionId partition, TimePoin
       walk.abandoned = true;
       skip_joining_replicas(*session, peers_.self());
       session->report.why =
-          "cannot compare with " + node_name(walk.node) + ": " + to_string(done.error());
+          "cannot compare metadata with " + node_name(walk.node) + ": " + to_string(done.error());
       log_debug("partition {}: {}", partition, session->report.why);
     }
   }
@@ -250,7 +251,8 @@ Task<Status> RowCatchUp::bring_range(Session& session, Walk& walk) {
   std::string end = walk.by_log ? theirs.position().encode() : range.to;
   if (theirs.cut && !walk.by_log) end = theirs.marks.empty() ? "" : theirs.marks.back().place;
   if (theirs.cut && end <= range.behind)
-    co_return fail(ErrorCode::kInvalid, "the returned list ends before the start of the range");
+    co_return fail(ErrorCode::kInvalid,
+                   "invalid message from another node: key list ends before the requested range");
   auto own_marks = [&] {
     if (!walk.by_log)
       return own_.marks(session.partition, range.behind, end, 2 * own_.sizes.page_rows);
@@ -293,7 +295,8 @@ Task<void> RowCatchUp::tell_fence(Session& session, RowMark mark) {
   Fence fence{BucketId::from_bytes(key->key).value_or(BucketId{}), mark.rank.seq};
   const TimePoint until = peers_.step(session.deadline);
   Status told = co_await registers_.fence(session.partition, fence, until);
-  if (!told) log_debug("cannot send a bucket fence to the other replica: {}", told.error().message);
+  if (!told)
+    log_debug("cannot send the bucket generation to the other replicas: {}", told.error().message);
 }
 
 Task<Status> RowCatchUp::pull(Session& session, NodeId node, std::vector<std::string> places) {
@@ -338,7 +341,8 @@ Task<Status> RowCatchUp::take(Session& session, std::vector<PulledRow> rows) {
         batch.push_back({std::move(key), std::move(row.entry), std::move(row.attachments)});
       } else {
         ++session.report.left;
-        session.report.why = "cannot fetch the data of a row: " + to_string(complete.error());
+        session.report.why =
+            "cannot fetch an object's manifest or inline data: " + to_string(complete.error());
       }
     }
     if (bytes < kTakeBytes && i + 1 < rows.size()) continue;
@@ -397,7 +401,8 @@ Task<Status> RowCatchUp::repair_attachments(Session& session, std::vector<std::s
     Status complete = co_await complete_attachments(session, row);
     if (!complete) {
       ++session.report.left;
-      session.report.why = "cannot fetch the data of a row: " + to_string(complete.error());
+      session.report.why =
+          "cannot fetch an object's manifest or inline data: " + to_string(complete.error());
       continue;
     }
     if (row.attachments.empty()) continue;

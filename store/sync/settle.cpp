@@ -182,7 +182,8 @@ Task<void> Settler::settle_place(Session& session, std::string place, RowMark hi
     Fence fence{BucketId::from_bytes(key->key).value_or(BucketId{}), highest.rank.seq};
     settled = co_await registers_.fence(session.partition, fence, until);
   } else if (joined(registers_.tables(), key->table)) {
-    settled = fail(ErrorCode::kUnavailable, "rows of available buckets cannot be distributed yet");
+    settled = fail(ErrorCode::kUnavailable,
+                   "cannot replicate the metadata of buckets with 'available' consistency yet");
     if (spread) settled = co_await spread(std::move(*key), until);
   } else {
     settled = co_await registers_.settle_key(std::move(*key), below(highest.rank), until);

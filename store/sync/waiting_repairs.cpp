@@ -60,9 +60,8 @@ Task<Status> WaitingRepairs::give_up_unneeded(std::vector<BlockKey> waiting) {
     return named.contains(key.id.version) || blocks_.segments().index().has(key);
   });
   if (waiting.empty()) co_return Status();
-  log_info(
-      "partition {}: skipping the repair of {} that no other node has and no metadata references",
-      partition_, human_count(waiting.size(), "corrupt block"));
+  log_info("partition {}: skipping the repair of {} (unreferenced and not found on any other node)",
+           partition_, human_count(waiting.size(), "corrupt block"));
   blocks_.repairs().give_up(waiting);
   co_return Status();
 }

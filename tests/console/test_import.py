@@ -64,11 +64,11 @@ def test_an_administrator_moves_in(cluster, old, tab, new_tab):
     early = new_tab().sign_in(owner.key)
     early.open("files", bucket="photos", file="<b>0</b>")
     expect(early.page.get_by_role("alert")).to_have_text(
-        ["The bucket photos is closed while it is being imported. Use the source store until `covey import switch` has been run."] * 3)
+        ["The bucket photos is unavailable during the import. Use the source store until `covey import switch` has been run."] * 3)
     with early.page.expect_file_chooser() as chooser:
         early.click("Upload")
     chooser.value.set_files({"name": "early", "mimeType": "text/plain", "buffer": b"early"})
-    expect(early.main.locator("li.upload")).to_contain_text("is closed while it is being imported")
+    expect(early.main.locator("li.upload")).to_contain_text("is unavailable during the import")
     early.click("Pause", "Cancel", within=early.main.locator("li.upload"))
     tab.click("Pause")
     tab.shows("Paused.")

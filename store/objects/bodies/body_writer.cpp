@@ -156,7 +156,7 @@ Task<Result<uint64_t>> pump(Runtime& runtime, MemoryBudget& memory, Blocks& bloc
   for (uint32_t index = 0; !block.bytes.empty(); ++index) {
     size += block.bytes.size();
     if (size > kPutBytesMax)
-      co_return fail(ErrorCode::kEntityTooLarge, "the body is larger than 5 GiB");
+      co_return fail(ErrorCode::kEntityTooLarge, "the request body is larger than 5 GiB");
     size_t taken = block.bytes.size();
     co_await flow.slots.acquire();
     if (!flow.failed) {
@@ -227,7 +227,7 @@ Task<Result<StoredBody>> BodyWriter::store(const OpenBucket& at, std::string key
     cipher.emplace(seal.key.cipher, seal.key.key, seal.key.is_private);
   }
   if (body.declared_bytes() > static_cast<int64_t>(kPutBytesMax)) {
-    co_return fail(ErrorCode::kEntityTooLarge, "the body is larger than 5 GiB");
+    co_return fail(ErrorCode::kEntityTooLarge, "the request body is larger than 5 GiB");
   }
   const size_t block_bytes = by ? kCipherBlockBytes : kBlockBytes;
   if (body.declared_bytes() < 0 || body.declared_bytes() > static_cast<int64_t>(block_bytes))

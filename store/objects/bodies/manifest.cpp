@@ -127,7 +127,8 @@ Task<Result<rows::ManifestChunk>> read_chunk(Registers& registers, PartitionId p
                                              rows::HeadRow head, uint32_t chunk,
                                              TimePoint deadline) {
   auto version = VersionId::from_bytes(head.version());
-  if (!version) co_return fail(ErrorCode::kCorrupt, "an object row has no valid version ID");
+  if (!version)
+    co_return fail(ErrorCode::kCorrupt, "corrupt metadata record: invalid object version ID");
   CO_TRY(std::string bytes, co_await registers.read_attachment(
                                 partition, *version, manifest_suffix(head, chunk), deadline));
   rows::ManifestChunk message;

@@ -30,7 +30,7 @@ Task<Error> ObjectData::why_missing(Source source, Error error, TimePoint deadli
     const std::string version = source.bucket->has_versions() ? *source.asked_version : "";
     if (on_lost) on_lost({source.bucket->name, source.key, version});
     co_return Error{
-        ErrorCode::kCorrupt, "part of the object's data has no intact copy on any node", {}};
+        ErrorCode::kCorrupt, "some of the object's data is missing or corrupt on all nodes", {}};
   }
   if (now || now.is(ErrorCode::kNoSuchKey) || now.is(ErrorCode::kNoSuchVersion) ||
       now.is(ErrorCode::kNoSuchBucket))
@@ -146,7 +146,7 @@ Task<Status> ObjectData::check_blocks(HeadAt& head, const std::vector<rows::Mani
   for (auto& [home, ids] : blocks) {
     bool lost = co_await blocks_.lost(home, std::move(ids), step(runtime_.clock, ask_until));
     if (!lost) continue;
-    Error missing{ErrorCode::kNotFound, "a block has no intact copy on any replica", {}};
+    Error missing{ErrorCode::kNotFound, "a block is missing or corrupt on all replicas", {}};
     Error why =
         co_await why_missing(source_of(head), std::move(missing), step(runtime_.clock, deadline));
     co_return tl::unexpected<Error>(std::move(why));

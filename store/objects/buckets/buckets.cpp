@@ -92,7 +92,7 @@ Task<Result<std::vector<BucketRef>>> Buckets::all(TimePoint deadline) {
     for (const RangeItem& item : page.items) {
       rows::BucketRow row;
       if (!row.ParseFromString(item.row))
-        co_return fail(ErrorCode::kCorrupt, "cannot decode a bucket row");
+        co_return fail(ErrorCode::kCorrupt, "cannot decode bucket metadata");
       found.push_back(bucket_from_row(item.key, row, partitions));
     }
     if (!page.truncated) break;

@@ -85,7 +85,7 @@ Result<rows::BucketRow> BucketDirectory::row_of(const std::string& name, Result<
   }
   rows::BucketRow row;
   if (!row.ParseFromString(*read.row))
-    return fail(ErrorCode::kCorrupt, "cannot decode a bucket row");
+    return fail(ErrorCode::kCorrupt, "cannot decode bucket metadata");
   remember(name, row);
   return row;
 }

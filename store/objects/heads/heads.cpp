@@ -50,7 +50,7 @@ Task<Result<HeadAt>> Heads::find(OpenBucket bucket, std::string key,
     co_await next_stage();
     if (!read.row) co_return fail(ErrorCode::kNoSuchKey, "no such key");
     if (!head.row.ParseFromString(*read.row))
-      co_return fail(ErrorCode::kCorrupt, "cannot decode an object row");
+      co_return fail(ErrorCode::kCorrupt, "cannot decode object metadata");
     head.inline_body = std::move(read.attachment);
   }
   if (head.row.deletion()) {
@@ -100,7 +100,7 @@ Task<Result<std::optional<rows::HeadRow>>> Heads::find_written(OpenBucket& at, s
   CO_TRY(ReadResult newest, co_await rows_.read(at, head, false, deadline));
   if (!newest.row) co_return found;
   if (!found.emplace().ParseFromString(*newest.row))
-    co_return fail(ErrorCode::kCorrupt, "cannot decode an object row");
+    co_return fail(ErrorCode::kCorrupt, "cannot decode object metadata");
   if (found->version() == made) co_return found;
   const uint64_t order = found->order();
   found.reset();
@@ -164,7 +164,7 @@ Task<Status> Heads::find_merged_version(HeadAt& head, std::string version, TimeP
   for (const Sibling& one : row.siblings) {
     if (!id || one.version != *id || one.tombstone) continue;
     if (!head.row.ParseFromString(one.row))
-      co_return fail(ErrorCode::kCorrupt, "cannot decode an object row");
+      co_return fail(ErrorCode::kCorrupt, "cannot decode object metadata");
     if (!head.row.inline_body()) co_return Status();
     CO_TRY(head.inline_body,
            co_await available_->read_attachment(head.partition, *id, std::string(kInlineSuffix),
@@ -192,7 +192,7 @@ Task<Result<VersionName>> Heads::known_version(OpenBucket& at, std::string key, 
     CO_TRY(ReadResult alias, co_await rows_.read(at, std::move(name), false, deadline));
     rows::VersionMessage known;
     if (alias.row && !known.ParseFromString(*alias.row))
-      co_return fail(ErrorCode::kCorrupt, "cannot decode the row of an imported version ID");
+      co_return fail(ErrorCode::kCorrupt, "cannot decode the mapping of an imported version ID");
     if (const auto id = VersionId::from_bytes(known.version()))
       co_return VersionName{false, known.order(), *id};
   }
@@ -254,7 +254,7 @@ Task<Status> Heads::write_fetched(OpenBucket& at, std::string key, rows::HeadRow
   if (written.is(ErrorCode::kPreconditionFailed) || written.is(ErrorCode::kNoSuchKey) ||
       written.is(ErrorCode::kDeleteMarker))
     co_return fail(ErrorCode::kNoSuchVersion,
-                   "the version's data is no longer waiting to be imported");
+                   "the object version has already been imported or removed");
   co_return tl::unexpected<Error>(written.error());
 }
 

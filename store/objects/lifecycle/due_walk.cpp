@@ -70,7 +70,7 @@ Status DueWalk::walk_heads(KvIterator& heads, KvIterator* past) {
 }
 
 Status DueWalk::look_at_key(std::string_view head, std::string_view row, KvIterator* past) {
-  if (!read_facts(row, head_)) return fail(ErrorCode::kCorrupt, "cannot decode an object row");
+  if (!read_facts(row, head_)) return fail(ErrorCode::kCorrupt, "cannot decode object metadata");
   const bool begun = !within_.head.empty();
   LifecycleJudge judge(bucket_->lifecycle, key_of(head), place_.now, place_.day, within_.newer);
   bool has_past = false;

@@ -221,7 +221,7 @@ Result<std::vector<UploadInfo>> Expirer::due_uploads(const Shard& at, std::strin
     rows::UploadRow upload;
     if (entry.tombstone) continue;
     if (!upload.ParseFromArray(entry.row.data(), static_cast<int>(entry.row.size())))
-      return fail(ErrorCode::kCorrupt, "cannot decode an upload row");
+      return fail(ErrorCode::kCorrupt, "cannot decode multipart upload metadata");
     if (!upload.transfer().empty()) continue;  // a link may need days for one
     const WallTime begun{upload.started_ms()};
     auto abort = abort_of(at.bucket->lifecycle, upload.key(), begun, day_);

@@ -196,7 +196,8 @@ Task<Status> LinkedVersions::arrive(OpenBucket bucket, std::string key, rows::He
     CO_TRY(StoredBody stored,
            co_await bodies_.store(at, key, data, 0, sealed_by(encryption, {}), body, deadline));
     if (stored.size != row.size() || row.parts() > 0)
-      co_return fail(ErrorCode::kInvalid, "the received data does not match the version");
+      co_return fail(ErrorCode::kInvalid,
+                     "the received data does not match the object version's metadata");
     if (encryption.kind != Encryption::Kind::kNone)
       *row.mutable_encryption() = to_message(encryption);
     attachments = name_body(std::move(stored), data, row);

@@ -38,7 +38,8 @@ Result<std::vector<rows::ManifestPart>> join_pieces(const Transfers::Ending& end
   if (ending.theirs.parts() == 0 && parts.empty()) {
     parts.emplace_back().set_size(ending.theirs.size());
   } else if (parts.size() != ending.theirs.parts()) {
-    return fail(ErrorCode::kInvalid, "the number of parts does not match the version");
+    return fail(ErrorCode::kInvalid,
+                "the number of parts does not match the object version's metadata");
   }
   std::vector<uint64_t> sizes;
   uint64_t size = 0;
@@ -49,17 +50,17 @@ Result<std::vector<rows::ManifestPart>> join_pieces(const Transfers::Ending& end
     size += parts[i].size();
   }
   if (size != ending.theirs.size())
-    return fail(ErrorCode::kInvalid, "the total size of the parts does not match the version");
+    return fail(ErrorCode::kInvalid, "the total size of the parts does not match the object size");
   TRY(std::vector<Piece> pieces, cut_pieces(sizes, ending.piece_bytes));
   for (size_t i = 0; i < pieces.size(); ++i) {
     const rows::ManifestPart* piece = i < stored.size() ? &stored[i].part() : nullptr;
     if (!piece || piece->number() != i + 1 || piece->size() != pieces[i].bytes)
-      return fail(ErrorCode::kInvalidPart, "a piece of the version is missing");
+      return fail(ErrorCode::kInvalidPart, "a chunk of the replicated object is missing");
     parts[pieces[i].part].mutable_extents()->MergeFrom(piece->extents());
   }
   for (const rows::ManifestPart& part : parts)
     if (part.ByteSizeLong() > kKvValueBytesMax / 2)
-      return fail(ErrorCode::kInvalid, "a part has too many pieces");
+      return fail(ErrorCode::kInvalid, "a part of the replicated object has too many chunks");
   return parts;
 }
 
@@ -72,7 +73,7 @@ Result<std::vector<Piece>> cut_pieces(const std::vector<uint64_t>& part_bytes,
   for (size_t part = 0; part < part_bytes.size(); ++part) {
     for (const uint64_t end = first + part_bytes[part]; first < end; first += pieces.back().bytes) {
       if (piece_bytes == 0 || pieces.size() == kPiecesMax)
-        return fail(ErrorCode::kInvalid, "a version has too many pieces");
+        return fail(ErrorCode::kInvalid, "the replicated object has too many chunks");
       pieces.push_back({part, first, std::min(piece_bytes, end - first)});
     }
   }
@@ -144,7 +145,8 @@ Task<Result<UploadAt>> Transfers::find_open(OpenBucket at, std::string key, Uplo
 Task<Result<std::string>> Transfers::put_piece(OpenBucket at, std::string key, UploadId id,
                                                uint32_t number, BodySource& body,
                                                TimePoint deadline) {
-  if (number == 0 || number > kPiecesMax) co_return fail(ErrorCode::kInvalid, "no such piece");
+  if (number == 0 || number > kPiecesMax)
+    co_return fail(ErrorCode::kInvalid, "invalid chunk number");
   CO_TRY(UploadAt upload, co_await find_open(std::move(at), key, id, deadline));
   if (admission_.limited(upload.at) && !is_of_far_version(upload.row)) {  // as a part has to
     const auto least = static_cast<uint64_t>(std::max<int64_t>(0, body.declared_bytes()));

@@ -40,7 +40,7 @@ Result<ListedVersion> listed(std::string key, const Sibling& one, bool latest) {
   if (one.tombstone) return version;
   rows::HeadRow head;
   if (!head.ParseFromString(one.row))
-    return fail(ErrorCode::kCorrupt, "cannot decode an object row");
+    return fail(ErrorCode::kCorrupt, "cannot decode object metadata");
   version.object = listed_object(std::move(version.object.key), head);
   tell_keys(version, head);
   return version;

@@ -202,7 +202,7 @@ Task<Result<ListResult>> list_objects(BucketRows& rows, ListRequest request, Tim
       ListedObject& object = result.objects.emplace_back();
       last = &object.key.assign(*key);
       if (!read_listed(item.row, object))
-        co_return fail(ErrorCode::kCorrupt, "cannot decode an object row");
+        co_return fail(ErrorCode::kCorrupt, "cannot decode object metadata");
       if (request.with_rows) object.row = std::move(item.row);
     }
     ++stream.at, look_at(least);

@@ -51,7 +51,7 @@ static Task<Result<std::vector<UploadInfo>>> next_uploads(BucketRows& rows, Open
     if (!least || (!uploads.empty() && key_part(least->key()) != of)) break;
     rows::UploadRow row;
     if (!row.ParseFromString(least->items[least->at].row))
-      co_return fail(ErrorCode::kCorrupt, "cannot decode an upload row");
+      co_return fail(ErrorCode::kCorrupt, "cannot decode multipart upload metadata");
     if (in_progress(row)) {
       of = key_part(least->key());
       uploads.push_back(upload_info(row));

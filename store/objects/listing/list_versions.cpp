@@ -56,7 +56,7 @@ static Status look_at_head(const ShardStream& heads, const ListVersionsRequest& 
   const RangeItem& item = heads.items[heads.at];
   if (past.of == item.key) return {};
   if (!past.head.ParseFromString(item.row))
-    return fail(ErrorCode::kCorrupt, "cannot decode an object row");
+    return fail(ErrorCode::kCorrupt, "cannot decode object metadata");
   past.of = item.key;
   past.from = past.head.order();
   past.head_shown = false;

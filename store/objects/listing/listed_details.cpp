@@ -55,7 +55,7 @@ Status ListedDetails::read(const ListedObject& object) {
   acl = {}, encryption = Encryption::Kind::kNone;
   for (Reader reader(object.row); !reader.done();)
     if (!read_detail(reader, *this) || !reader.ok())
-      return fail(ErrorCode::kCorrupt, "cannot decode an object row");
+      return fail(ErrorCode::kCorrupt, "cannot decode object metadata");
   for (Fields* fields : {&headers, &user_metadata, &tags}) std::ranges::sort(*fields);
   return {};
 }

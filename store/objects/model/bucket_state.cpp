@@ -98,7 +98,7 @@ BucketImport parse_bucket_import(std::string_view text) {
 tl::unexpected<Error> closed_for_import(const BucketState& bucket) {
   return fail(ErrorCode::kUnavailable,
               "The bucket " + bucket.name +
-                  " is closed while it is being imported. Use the source store until `covey import "
+                  " is unavailable during the import. Use the source store until `covey import "
                   "switch` has been run.",
               "ServiceUnavailable");
 }

@@ -19,7 +19,7 @@ Task<Result<QuotaShare>> Admission::admit(OpenBucket at, std::string key, uint64
   CO_TRY(ReadResult now,
          co_await rows_.read(head.at, head_key(head.at->space, head.key), false, deadline));
   if (now.row && !head.row.ParseFromString(*now.row))
-    co_return fail(ErrorCode::kCorrupt, "cannot decode an object row");
+    co_return fail(ErrorCode::kCorrupt, "cannot decode object metadata");
   if (now.row && !head.row.deletion()) change.objects = 0;
   const bool versions = head.at->has_versions() && !head.at->space.available;
   bool replaced = now.row && !versions;

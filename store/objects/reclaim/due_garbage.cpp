@@ -34,7 +34,7 @@ Result<GarbagePage> due_garbage(Kv& kv, const std::string& begin, const std::str
     garbage.kv_key = std::string(rows->key());
     std::string_view value = rows->value();
     if (!garbage.row.ParseFromArray(value.data(), static_cast<int>(value.size()))) {
-      return fail(ErrorCode::kCorrupt, "cannot decode a garbage collection row");
+      return fail(ErrorCode::kCorrupt, "cannot decode a garbage collection record");
     }
     page.due.push_back(std::move(garbage));
   }

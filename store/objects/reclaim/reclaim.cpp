@@ -113,7 +113,7 @@ Task<Status> Reclaimer::try_settle(Garbage garbage) {
   Status settled = co_await settle(std::move(garbage));
   if (settled) co_return settled;
   ++progress_.waiting;
-  log_debug("cannot reclaim a version yet: {}", to_string(settled.error()));
+  log_debug("postponing garbage collection of an object version: {}", to_string(settled.error()));
   co_return settled.is(ErrorCode::kUnavailable) ? std::move(settled) : Status();
 }
 
@@ -206,7 +206,7 @@ Task<Result<Reclaimer::Verdict>> Reclaimer::judge_head(rows::GarbageRow garbage,
   } else if (now.row) {
     rows::HeadRow current;
     if (!current.ParseFromString(*now.row))
-      co_return fail(ErrorCode::kCorrupt, "cannot decode an object row");
+      co_return fail(ErrorCode::kCorrupt, "cannot decode object metadata");
     if (current.version() == head.version()) co_return Verdict::kForget;  // it came back
     versions = versions || current.order() > 0;
   }
@@ -302,7 +302,7 @@ Task<Result<Reclaimer::Verdict>> Reclaimer::judge_part(rows::GarbageRow garbage,
   } else if (now.row) {
     rows::PartRow current;
     if (!current.ParseFromString(*now.row))
-      co_return fail(ErrorCode::kCorrupt, "cannot decode a part row");
+      co_return fail(ErrorCode::kCorrupt, "cannot decode part metadata");
     if (current.version() == part.version()) co_return Verdict::kForget;
   }
   RegisterKey upload_key{joined ? TableId::kAvailableUploads : TableId::kUploads,
@@ -314,7 +314,7 @@ Task<Result<Reclaimer::Verdict>> Reclaimer::judge_part(rows::GarbageRow garbage,
   // old: if none anywhere names the blocks they are orphans (docs/internals/adr/0003-orphans.md).
   if (!read.row) co_return joined ? Verdict::kWait : Verdict::kForget;
   if (!upload.ParseFromString(*read.row))
-    co_return fail(ErrorCode::kCorrupt, "cannot decode an upload row");
+    co_return fail(ErrorCode::kCorrupt, "cannot decode multipart upload metadata");
   if (joined && upload.state() != rows::UploadRow::COMPLETED) co_return Verdict::kWait;
   co_return co_await judge_ended(std::move(upload_key), std::move(upload), part.version());
 }

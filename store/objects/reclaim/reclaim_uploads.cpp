@@ -25,7 +25,7 @@ Task<Result<Reclaimer::Verdict>> Reclaimer::judge_ended(RegisterKey upload_key,
   if (upload.state() == rows::UploadRow::COMPLETING) co_return Verdict::kWait;
   rows::HeadRow head;  // that was to be written
   if (!head.ParseFromString(upload.head()))
-    co_return fail(ErrorCode::kCorrupt, "cannot decode the object row of a multipart upload");
+    co_return fail(ErrorCode::kCorrupt, "cannot decode the object metadata of a multipart upload");
   if (head.version().empty()) co_return Verdict::kReclaim;  // nobody ever tried to complete it
   Registers& rows = rows_of(upload_key.table);
   CO_TRY(bool mine, co_await named(rows, upload_key.partition, head, std::move(part_version)));
@@ -40,7 +40,7 @@ Task<Result<Reclaimer::Verdict>> Reclaimer::judge_ended(RegisterKey upload_key,
   CO_TRY(ReadResult read, co_await rows.read(key, false, Fence{}, runtime_.clock.after(kStep)));
   rows::HeadRow now;
   if (read.row && !now.ParseFromString(*read.row))
-    co_return fail(ErrorCode::kCorrupt, "cannot decode an object row");
+    co_return fail(ErrorCode::kCorrupt, "cannot decode object metadata");
   if (read.row && now.version() == head.version()) co_return Verdict::kForget;
   if (now.order() > 0) {
     CO_TRY(bool aside, co_await moved_aside(std::move(key), head.version()));
@@ -135,7 +135,7 @@ Task<Result<std::set<std::string>>> Reclaimer::bucket_ids() {
     for (const RangeItem& item : page.items) {
       rows::BucketRow row;
       if (!row.ParseFromString(item.row))
-        co_return fail(ErrorCode::kCorrupt, "cannot decode a bucket row");
+        co_return fail(ErrorCode::kCorrupt, "cannot decode bucket metadata");
       ids.insert(row.id());
     }
     if (!page.truncated) co_return ids;

@@ -10,7 +10,7 @@ Result<std::optional<FoundVersion>> found_version(ReadResult read) {
   std::optional<FoundVersion> found;
   if (!read.row) return found;
   if (!found.emplace().row.ParseFromString(*read.row))
-    return fail(ErrorCode::kCorrupt, "cannot decode an object row");
+    return fail(ErrorCode::kCorrupt, "cannot decode object metadata");
   found->inline_body = std::move(read.attachment);
   return found;
 }

@@ -32,7 +32,9 @@ tl::unexpected<Error> not_here() { return fail(ErrorCode::kNoSuchVersion, "no su
 Status check_merged(rows::HeadRow merged, const rows::HeadRow& theirs) {
   merge_locks(merged, theirs);
   if (has_few_statements(merged)) return {};
-  return fail(ErrorCode::kInvalid, "the version's locks have been modified in too many buckets");
+  return fail(
+      ErrorCode::kInvalid,
+      "the object version's lock settings have been modified in too many replicated buckets");
 }
 
 Result<LinkedKey> linked_key(std::optional<rows::HeadRow> head, std::string_view remains,

@@ -29,7 +29,8 @@ Result<Message> parse(std::string_view bytes, const char* what) {
 
 template <class Message>
 Result<Message> parse_mutation(const Mutation& mutation, const char* what) {
-  if (mutation.body.empty()) return fail(ErrorCode::kInvalid, "empty mutation");
+  if (mutation.body.empty())
+    return fail(ErrorCode::kInvalid, "internal error: empty metadata update");
   return parse<Message>(std::string_view(mutation.body).substr(1), what);
 }
 
@@ -42,7 +43,7 @@ bool lists_etag(const google::protobuf::RepeatedPtrField<std::string>& etags,
 }  // namespace
 
 Result<rows::HeadRow> parse_head(std::string_view row) {
-  return parse<rows::HeadRow>(row, "an object row");
+  return parse<rows::HeadRow>(row, "object metadata");
 }
 
 Status check_write_conditions(const rows::ConditionsMessage& want, const rows::HeadRow* current) {
@@ -122,7 +123,7 @@ std::vector<VersionId> owned(const Extents& extents) {
 }  // namespace
 
 VersionId version_of_head(std::string_view row) {
-  auto head = parse<rows::HeadRow>(row, "an object row");
+  auto head = parse<rows::HeadRow>(row, "object metadata");
   if (!head) return {};
   return VersionId::from_bytes(head->version()).value_or(VersionId{});
 }
@@ -174,12 +175,12 @@ std::optional<HeadFields> read_fields(std::string_view row) {
 std::vector<VersionId> HeadTable::brings(std::string_view row) const {
   const auto fields = read_fields(row);
   if (!fields || !fields->has_blocks) return {};
-  auto head = parse<rows::HeadRow>(row, "an object row");
+  auto head = parse<rows::HeadRow>(row, "object metadata");
   return head ? brought_by(*head) : std::vector<VersionId>();
 }
 
 std::vector<VersionId> PartTable::brings(std::string_view row) const {
-  auto part = parse<rows::PartRow>(row, "a part row");
+  auto part = parse<rows::PartRow>(row, "part metadata");
   return part ? owned(part->part().extents()) : std::vector<VersionId>();
 }
 
@@ -193,7 +194,7 @@ std::string encode_mutation(char kind, const google::protobuf::MessageLite& mess
 // a version from another cluster, too.
 static void retain(const BucketLock& lock, rows::HeadMutation& want) {
   if (lock.mode == Retention::kNone) return;
-  auto row = parse<rows::HeadRow>(want.row(), "an object row");
+  auto row = parse<rows::HeadRow>(want.row(), "object metadata");
   if (!row || row->lock().mode() != 0) return;
   const bool arrives = want.kind() == rows::HeadMutation::ARRIVE;
   if (arrives && (row->deletion() || SEEDED_BUG("link-unretained"))) return;
@@ -330,7 +331,7 @@ Result<RegisterTable::Write> HeadTable::apply(const std::optional<std::string>& 
   TRY(auto&& want, parse_mutation<rows::HeadMutation>(mutation, "an object update"));
   std::optional<rows::HeadRow> now;
   if (current && !blind(mutation)) {
-    TRY(now, parse<rows::HeadRow>(*current, "an object row"));
+    TRY(now, parse<rows::HeadRow>(*current, "object metadata"));
   }
   if (is_of_import(want)) return import_without_versions(std::move(now), want);
   TRY_STATUS(check_write_conditions(want.conditions(), now ? &*now : nullptr));
@@ -340,7 +341,7 @@ Result<RegisterTable::Write> HeadTable::apply(const std::optional<std::string>& 
       write.row = std::move(*want.mutable_row());
       if (blind(mutation)) return write;
       // Whoever finishes a Complete later must see what stood here (upload_completion.cpp).
-      TRY(auto head, parse<rows::HeadRow>(write.row, "an object row"));
+      TRY(auto head, parse<rows::HeadRow>(write.row, "object metadata"));
       head.set_conditional(true);
       head.set_replaced(now ? now->version() : "");
       write.row = head.SerializeAsString();
@@ -384,7 +385,7 @@ std::vector<std::pair<VersionId, std::string>> attachments_of(const rows::HeadRo
 }  // namespace
 
 std::vector<std::pair<VersionId, std::string>> HeadTable::attachments(std::string_view row) const {
-  auto head = parse<rows::HeadRow>(row, "an object row");
+  auto head = parse<rows::HeadRow>(row, "object metadata");
   if (!head) return {};
   return attachments_of(*head);
 }
@@ -418,12 +419,12 @@ Usage HeadTable::usage(std::string_view row) const { return usage_in(row); }
 void UploadTable::on_replace(const RegisterKey&, ReplacedRow,
                              const std::optional<std::string>& fresh, WriteBatch& batch) const {
   if (!fresh) return batch.use_allowance();  // an available bucket does not pass the new row
-  const auto upload = parse<rows::UploadRow>(*fresh, "an upload row");
+  const auto upload = parse<rows::UploadRow>(*fresh, "multipart upload metadata");
   if (upload && upload->state() != rows::UploadRow::COMPLETING) batch.use_reserve();
 }
 
 Usage UploadTable::usage(std::string_view row) const {
-  auto upload = parse<rows::UploadRow>(row, "an upload row");
+  auto upload = parse<rows::UploadRow>(row, "multipart upload metadata");
   const bool open = upload && (upload->state() == rows::UploadRow::OPEN ||
                                upload->state() == rows::UploadRow::COMPLETING);
   return {.uploads = open ? 1 : 0};
@@ -431,19 +432,19 @@ Usage UploadTable::usage(std::string_view row) const {
 
 std::vector<std::pair<VersionId, std::string>> UploadTable::attachments(
     std::string_view row) const {
-  auto upload = parse<rows::UploadRow>(row, "an upload row");
+  auto upload = parse<rows::UploadRow>(row, "multipart upload metadata");
   if (!upload || upload->state() != rows::UploadRow::COMPLETING) return {};
-  auto head = parse<rows::HeadRow>(upload->head(), "an object row");
+  auto head = parse<rows::HeadRow>(upload->head(), "object metadata");
   if (!head) return {};
   return attachments_of(*head);
 }
 
 bool PartTable::dead(std::string_view row, const RowLookup& lookup) const {
-  auto part = parse<rows::PartRow>(row, "a part row");
+  auto part = parse<rows::PartRow>(row, "part metadata");
   if (!part) return false;  // whoever reads it says that it is corrupt
   auto stored = lookup(TableId::kUploads, part->upload());
   if (!stored) return true;
-  auto upload = parse<rows::UploadRow>(*stored, "an upload row");
+  auto upload = parse<rows::UploadRow>(*stored, "multipart upload metadata");
   return upload && (upload->state() == rows::UploadRow::COMPLETED ||
                     upload->state() == rows::UploadRow::ABORTED);
 }
@@ -451,8 +452,8 @@ bool PartTable::dead(std::string_view row, const RowLookup& lookup) const {
 // The past version that `fresh` owes, unless the old head owed it, too.
 static std::optional<rows::VersionMessage> newly_owed(std::string_view old,
                                                       std::string_view fresh) {
-  auto displaced = parse<rows::HeadRow>(old, "an object row");
-  auto next = parse<rows::HeadRow>(fresh, "an object row");
+  auto displaced = parse<rows::HeadRow>(old, "object metadata");
+  auto next = parse<rows::HeadRow>(fresh, "object metadata");
   if (!displaced || !next || !next->has_owed()) return std::nullopt;
   if (displaced->has_owed() && is(*next, displaced->owed())) return std::nullopt;
   return std::move(*next->mutable_owed());
@@ -498,7 +499,7 @@ Result<RegisterTable::Write> UploadTable::apply(const std::optional<std::string>
     return write;
   }
   if (!current) return fail(ErrorCode::kNoSuchUpload, "no such upload");
-  TRY(rows::UploadRow now, parse<rows::UploadRow>(*current, "an upload row"));
+  TRY(rows::UploadRow now, parse<rows::UploadRow>(*current, "multipart upload metadata"));
   if (std::find(want.expect().begin(), want.expect().end(), static_cast<int>(now.state())) ==
       want.expect().end()) {
     // The caller reads the row again to see what became of the upload.
@@ -519,7 +520,7 @@ Result<RegisterTable::Write> UploadTable::apply(const std::optional<std::string>
 
 Result<RegisterTable::Write> PartTable::apply(const std::optional<std::string>&,
                                               const Mutation& mutation) const {
-  TRY(rows::PartRow want, parse_mutation<rows::PartRow>(mutation, "a part row"));
+  TRY(rows::PartRow want, parse_mutation<rows::PartRow>(mutation, "part metadata"));
   Write write;
   write.row = want.SerializeAsString();
   return write;
@@ -527,10 +528,10 @@ Result<RegisterTable::Write> PartTable::apply(const std::optional<std::string>&,
 
 void PartTable::on_replace(const RegisterKey& key, ReplacedRow old,
                            const std::optional<std::string>& fresh, WriteBatch& batch) const {
-  auto displaced = parse<rows::PartRow>(old.row, "a part row");
+  auto displaced = parse<rows::PartRow>(old.row, "part metadata");
   if (!displaced) return;
   if (fresh) {
-    auto next = parse<rows::PartRow>(*fresh, "a part row");
+    auto next = parse<rows::PartRow>(*fresh, "part metadata");
     if (next && next->version() == displaced->version()) return;
   }
   add_garbage(garbage_, key, displaced->version(), old, batch);
@@ -542,7 +543,7 @@ Result<RegisterTable::Write> BucketTable::apply(const std::optional<std::string>
   uint64_t generation = 0;
   Write write;
   if (current) {
-    TRY(rows::BucketRow now, parse<rows::BucketRow>(*current, "a bucket row"));
+    TRY(rows::BucketRow now, parse<rows::BucketRow>(*current, "bucket metadata"));
     generation = now.generation();
     // Creating again: tell the caller who has it.
     if (want.expect_generation() == 0) {

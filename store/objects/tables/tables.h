@@ -156,8 +156,9 @@ class PlainTable : public RegisterTable {
 class CompanionTable : public PlainTable {
  public:
   Result<Write> apply(const std::optional<std::string>&, const Mutation&) const final {
-    return fail(ErrorCode::kInvalid,
-                "rows of this table can only be written together with their object row");
+    return fail(
+        ErrorCode::kInvalid,
+        "internal error: rows of this table must be written together with the object's metadata");
   }
 };
 

@@ -100,7 +100,8 @@ Result<Write> remove_version(std::string_view key, rows::HeadRow head,
   TRY_STATUS(check_write_conditions(want.conditions(), &*row));
   TRY_STATUS(may_remove(*row, pass_of(want)));
   if (want.linked() && want.now_ms() == 0)
-    return fail(ErrorCode::kPreconditionFailed, "replication was just enabled for the bucket");
+    return fail(ErrorCode::kPreconditionFailed,
+                "replication was enabled for the bucket during the request");
   VersionWrite change{key, {}};
   if (want.linked()) change.keep_grave(grave_of(*row, want.now_ms()));
   TRY_STATUS(
@@ -230,8 +231,9 @@ Result<Write> HeadTable::apply_with(std::string_view key, const std::optional<st
 // ---- the table of past versions
 
 Result<Write> VersionTable::apply(const std::optional<std::string>&, const Mutation&) const {
-  return fail(ErrorCode::kInvalid,
-              "a noncurrent version can only be written together with its object row");
+  return fail(
+      ErrorCode::kInvalid,
+      "internal error: a noncurrent version must be written together with the object's metadata");
 }
 
 std::optional<std::pair<TableId, std::string>> VersionTable::head_of(std::string_view key) const {

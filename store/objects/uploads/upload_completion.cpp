@@ -243,7 +243,7 @@ Task<Result<ObjectInfo>> UploadCompletion::finish(UploadAt& upload, Conditions c
                                                   bool first, TimePoint deadline) {
   rows::HeadRow head;
   if (!head.ParseFromString(upload.row.head()))
-    co_return fail(ErrorCode::kCorrupt, "cannot decode the object row of a multipart upload");
+    co_return fail(ErrorCode::kCorrupt, "cannot decode the object metadata of a multipart upload");
   std::optional<Error> refused;
   const TimePoint until = std::min(deadline, runtime_.clock.after(kFinishWithin));
   for (int64_t tries = 0; runtime_.clock.now() < until; ++tries) {
@@ -318,7 +318,7 @@ Task<Result<UploadCompletion::HeadNow>> UploadCompletion::current_head(OpenBucke
   HeadNow now;
   now.rank = read.rank;
   if (read.row && !now.row.emplace().ParseFromString(*read.row)) {
-    co_return fail(ErrorCode::kCorrupt, "cannot decode an object row");
+    co_return fail(ErrorCode::kCorrupt, "cannot decode object metadata");
   }
   co_return now;
 }
@@ -349,10 +349,10 @@ Task<Status> UploadCompletion::end(UploadAt& upload, rows::UploadRow::State stat
       co_await uploads_.set(upload.at, std::move(row), std::move(from), std::move(claim), deadline);
   if (!ended.is(ErrorCode::kPreconditionFailed)) co_return ended;
   if (state != rows::UploadRow::COMPLETED)
-    co_return look_again("another CompleteMultipartUpload request took over");
-  co_return fail(
-      ErrorCode::kUnknownOutcome,
-      "another CompleteMultipartUpload request took over; read the object to check the outcome");
+    co_return look_again("superseded by another CompleteMultipartUpload request");
+  co_return fail(ErrorCode::kUnknownOutcome,
+                 "superseded by another CompleteMultipartUpload request; read the object to check "
+                 "the outcome");
 }
 
 // Takes a fresh claim on an upload that is in state `from`. One that somebody else is at is waited
@@ -415,7 +415,8 @@ Task<Result<ObjectInfo>> UploadCompletion::complete(CompleteRequest request, Tim
     if (state == rows::UploadRow::COMPLETED) {
       rows::HeadRow head;
       if (!head.ParseFromString(upload.row.head()))
-        co_return fail(ErrorCode::kCorrupt, "cannot decode the object row of a multipart upload");
+        co_return fail(ErrorCode::kCorrupt,
+                       "cannot decode the object metadata of a multipart upload");
       co_return object_info(*upload.at, std::move(request.key), head);
     }
     Assembled made;

@@ -77,7 +77,7 @@ Task<Result<UploadAt>> UploadRows::find(OpenBucket bucket, std::string key, Uplo
          co_await rows_.read(upload.at, upload_key(upload.at->space, key, id), false, deadline));
   if (!read.row) co_return fail(ErrorCode::kNoSuchUpload, "no such upload");
   if (!upload.row.ParseFromString(*read.row))
-    co_return fail(ErrorCode::kCorrupt, "cannot decode an upload row");
+    co_return fail(ErrorCode::kCorrupt, "cannot decode multipart upload metadata");
   if (must_be_open && !in_progress(upload.row))
     co_return fail(ErrorCode::kNoSuchUpload,
                    "the multipart upload has already been completed or aborted");
@@ -116,7 +116,7 @@ Task<Result<std::vector<rows::PartRow>>> UploadRows::parts(OpenBucket& at, std::
     for (const RangeItem& item : page.items) {
       rows::PartRow row;
       if (!row.ParseFromString(item.row))
-        co_return fail(ErrorCode::kCorrupt, "cannot decode a part row");
+        co_return fail(ErrorCode::kCorrupt, "cannot decode part metadata");
       rows.push_back(std::move(row));
     }
     more = page.truncated;
