@@ -70,7 +70,7 @@ def test_a_move_at_a_terminal(single, minio):
     assert single.progress()["wish"] == "copy"
     with at_terminal(single, "switch") as typist:
         typist.answer("press Enter", "")
-        typist.read_until("The buckets are now open")
+        typist.read_until("The buckets are now accepting requests")
     assert single.s3_of(alice).get_object(Bucket=bucket, Key="cat")["Body"].read() == bytes(100_000)
 
     assert "all data has been copied" in single.imports("status", "--wait")

@@ -51,8 +51,8 @@ Result<api::FileSteps> take_steps(const Cli& cli, const api::ClusterFile& file, 
     // Somebody else may change back what it sets.
     if (all.steps.size() > 2 * planned + 100) {
       all.failure =
-          "the cluster still differs from the file, although twice as many steps as planned were "
-          "applied";
+          "the cluster still differs from the file after more than twice the planned number of "
+          "steps";
       break;
     }
     progress.show(fmt::format("{} of {}", all.steps.size(), human_count(planned, "step")));

@@ -91,8 +91,11 @@ class FileReader {
     for (const char c : text) {
       if (c == '\n') ++line, dots = 0;
       if (c != '.' || ++dots <= kLineDotsMax) continue;
-      mistakes_.add(line,
-                    fmt::format("a line may contain at most {} dots; split it", kLineDotsMax));
+      mistakes_.add(
+          line,
+          fmt::format(
+              "line contains too many '.' characters (maximum {}); split it into several lines",
+              kLineDotsMax));
       return mistakes_.error();
     }
     const toml::parse_result parsed = toml::parse(text);

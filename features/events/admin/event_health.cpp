@@ -95,8 +95,8 @@ Problem backlog_problem(const std::string& node, const EventFigures& figures) {
   problem.means =
       "if the backlog fills up, the buckets with the most changes will lose their oldest events";
   problem.next = {
-      "check whether a target is behind: covey event target list",
-      "check whether a replication link is behind: covey link status",
+      "check whether a target has a backlog: covey event target list",
+      "check whether a replication link has a backlog: covey link status",
       "or increase event_backlog in covey.toml on every node, then reload: covey reload"};
   return problem;
 }
@@ -152,7 +152,7 @@ void tell_events(MetricText& out, const EventFigures& figures, WallTime now) {
     uint64_t (TargetReport::*value)() const;
   };
   static constexpr Figure kFigures[] = {
-      {"covey_events_waiting", "Changes that this node has yet to send to a target.",
+      {"covey_events_waiting", "Changes on this node waiting to be sent to a target.",
        &TargetReport::waiting},
       {"covey_events_in_flight",
        "Events that are being sent, or that a queue reader has received but not yet deleted.",
@@ -181,7 +181,7 @@ void tell_events(MetricText& out, const EventFigures& figures, WallTime now) {
     out.line({{"target", report.name()}}, static_cast<double>(std::max<int64_t>(ms, 0)) / 1000);
   }
   out.add("covey_event_backlog_bytes",
-          "Size of the changes that this node stores for targets and watchers.",
+          "Size of the event backlog stored on this node for targets and watchers.",
           figures.backlog_bytes);
   out.add("covey_event_backlog_limit_bytes", "Value of the event_backlog setting.",
           figures.backlog_limit_bytes);

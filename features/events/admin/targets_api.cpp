@@ -191,7 +191,7 @@ Task<Result<api::AddedTarget>> TargetsApi::add(api::NewTarget request) {
   api::AddedTarget added{.target = shown_target(target, core_.names), .replaced = old != nullptr};
   if (new_key) added.signing_key = signing_key_text(target);
   if (const Status library = check_library(target.kind()); !library)
-    added.warnings.push_back(library.error().message + "; every node needs this library");
+    added.warnings.push_back(library.error().message + "; install this library on every node");
   if (old && !old->password().empty() && target.password().empty())
     added.warnings.push_back(
         "the target no longer has a password; use --password-stdin to set one");

@@ -12,7 +12,7 @@ std::string last_error_of(const api::TargetState& state) {
   if (error.empty()) return error;
   std::string where = "node " + state.error_node;
   if (state.failing_since_ms > 0)
-    where += ", for " + human_span(state.now_ms - state.failing_since_ms);
+    where += ", failing for " + human_span(state.now_ms - state.failing_since_ms);
   return fmt::format("{} ({})", error, where);
 }
 

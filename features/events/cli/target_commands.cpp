@@ -188,8 +188,7 @@ void add_target_commands(Command event) {
       .json();
   auto& grant = group.arguments<api::TargetGrant>();
   const Command allow =
-      group.add("allow", "set whose buckets may use a target and who may read a queue",
-                run_target_allow, grant);
+      group.add("allow", "manage access to targets and queues", run_target_allow, grant);
   with_target(allow, grant.name)
       .example("covey event target allow kitchen --owner alice")
       .option("--revoke", grant.revoke, "revoke these permissions");

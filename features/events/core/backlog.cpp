@@ -54,7 +54,7 @@ Job Backlog::job() {
   job.progress = [this] {
     JobProgress progress;
     if (const uint64_t kept = bytes(); kept > 0)
-      progress.doing = fmt::format("storing {} of changes for subscribers", human_size(kept));
+      progress.doing = fmt::format("event backlog: {}", human_size(kept));
     return progress;
   };
   return job;

@@ -109,7 +109,7 @@ Task<SendOutcome> EventService::test_queue(std::string queue, rows::Event event,
     for (const NodeId& node : calls_.members()) {
       auto answer = co_await calls_.ask(node, call, deadline);
       if (answer && answer->done())
-        co_return SendOutcome{SendOutcome::Kind::kTaken, "the message is in the queue"};
+        co_return SendOutcome{SendOutcome::Kind::kTaken, "the test message was queued"};
     }
     const bool go_on = co_await calls_.pause(looks, until);
     if (!go_on)

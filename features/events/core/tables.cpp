@@ -12,13 +12,15 @@ template <class Message>
 Result<Message> parse_stream_message(std::string_view bytes) {
   Message message;
   if (!message.ParseFromArray(bytes.data(), static_cast<int>(bytes.size())))
-    return fail(ErrorCode::kCorrupt, "cannot decode an event stream row");
+    return fail(ErrorCode::kCorrupt,
+                "corrupt metadata record: cannot decode the event stream state");
   return message;
 }
 
 template <class Message>
 Result<Message> parse_stream_body(const Mutation& mutation) {
-  if (mutation.body.empty()) return fail(ErrorCode::kInvalid, "empty mutation");
+  if (mutation.body.empty())
+    return fail(ErrorCode::kInvalid, "internal error: empty event stream update");
   return parse_stream_message<Message>(std::string_view(mutation.body).substr(1));
 }
 
@@ -125,7 +127,7 @@ Result<RegisterTable::Write> EventStreamTable::apply(const std::optional<std::st
   TRY(rows::StreamMutation want, parse_stream_body<rows::StreamMutation>(mutation));
   TRY(rows::EventStreamRow stream, parse_stream(current.value_or("")));
   if (!rows::StreamMutation::Kind_IsValid(want.kind()))
-    return fail(ErrorCode::kInvalid, "unknown event stream mutation; upgrade this node");
+    return fail(ErrorCode::kInvalid, "unknown type of event stream update; upgrade this node");
   const std::string& floor = want.row().floor();
   if (!floor.empty() && floor != stream.floor())
     return fail(ErrorCode::kPreconditionFailed, "the event stream's start position has changed");
@@ -155,7 +157,7 @@ Result<RegisterTable::Write> WaitingTable::apply(const std::optional<std::string
   TRY(rows::WaitingRow now, parse_stream_message<rows::WaitingRow>(current.value_or("")));
   if (want.row().event().change().sequencer() < now.event().change().sequencer())
     return fail(ErrorCode::kPreconditionFailed,
-                "a newer event for the same item is already pending");
+                "a newer event for the same object is already pending");
   Write write;
   write.tombstone = want.remove();
   if (!want.remove()) write.row = want.row().SerializeAsString();

@@ -146,7 +146,7 @@ Task<Result<Watched>> begin_watch(EventCalls& calls, Subscriptions& subscription
     const bool go_on = co_await calls.pause(looks, deadline);
     if (!go_on)
       co_return fail(ErrorCode::kUnavailable,
-                     "no node is serving events for some of the bucket's partitions");
+                     "events are currently unavailable for some of the bucket's partitions");
   }
   co_return std::move(one[0]);
 }

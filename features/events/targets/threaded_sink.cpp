@@ -203,8 +203,9 @@ class ThreadedSink final : public EventSink {
   }
 
  private:
-  static constexpr const char* kInterrupted = "the node stopped sending to the target";
-  static constexpr const char* kStuck = "no response: the DNS lookup or the connection is hanging";
+  static constexpr const char* kInterrupted = "delivery to the target was interrupted";
+  static constexpr const char* kStuck =
+      "no response: the DNS lookup or connection attempt has not completed";
 
   size_t records() const { return std::max(1u, target_.batch()); }
 

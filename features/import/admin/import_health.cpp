@@ -112,7 +112,7 @@ Problem unfinished_import(const ImportFigures& figures) {
           ? human_size(state.far().bytes()) + " of object data exists only in the source store"
           : "some objects may exist only in the source store";
   problem.what += " at " + address;
-  problem.means = "this data will be lost if the source store is lost; " + problem.means;
+  problem.means = "a failure of the source store could cause data loss; " + problem.means;
   return problem;
 }
 

@@ -5,7 +5,7 @@ namespace covey {
 Command with_import_pace(Command command, WayOptions& way) {
   return command
       .option("--bandwidth", way.bandwidth,
-              "the bandwidth limit per second, such as 20Mbit or 2MB (default: unlimited)")
+              "the maximum transfer rate, such as 20Mbit or 2MB per second (default: unlimited)")
       .option("--hours", way.hours,
               "copy only during these hours in the node's time zone, such as 22:00-06:00 (default: "
               "all)");

@@ -105,13 +105,13 @@ void add_import_end(Command group) {
       .option("--yes", given.yes, "skip confirmation");
   group
       .add("cancel",
-           "remove the imported data, before the switch or after `back`; nothing is removed from "
-           "the source store",
+           "cancel the import and remove the imported data (before the switch or after a "
+           "rollback); nothing is removed from the source store",
            run_import_cancel, given)
       .example("covey import cancel")
       .json()
       .option("--force", given.force,
-              "do not wait for `back` to finish sending writes to the source store")
+              "do not wait for the rollback to finish sending writes to the source store")
       .option("--yes", given.yes, "skip confirmation");
 }
 

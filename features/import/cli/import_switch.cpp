@@ -94,7 +94,7 @@ class ImportSwitch {
     const int64_t paused_ms = ms_of(follower_.now() - paused_at_);
     if (cli_.json)
       return print_json(api::ImportSwitchReport{state, paused_ms, open_uploads_}), kExitOk;
-    fmt::print("The buckets are now open to clients. Writes were paused for {}{}.\n",
+    fmt::print("The buckets are now accepting requests. Writes were paused for {}{}.\n",
                human_span(paused_ms),
                given_.run.empty() ? ", measured from when the applications were ready" : "");
     if (!has_all_bodies(state))
@@ -144,8 +144,8 @@ Exit run_import_back(const Cli& cli, const ImportStepOptions& given) {
   const bool loses = given.force || progress_of(state).no_way_back;
   if (!given.yes && (phase == "open" || (phase == "closing" && given.force))) {
     fmt::print(stderr,
-               "! The imported buckets in this cluster will be closed permanently. Applications "
-               "will receive 503 errors until they point to {}.\n",
+               "! The imported buckets in this cluster will permanently stop accepting requests. "
+               "Applications will receive 503 errors until they point to {}.\n",
                address);
     if (loses)
       fmt::print(
@@ -163,7 +163,7 @@ Exit run_import_back(const Cli& cli, const ImportStepOptions& given) {
   const std::string hint = fmt::format("Point the applications to {} now.", address);
   if (!given.run.empty())
     if (const Status ran = follower.interruption().run(given.run); !ran)
-      return import_failed(ran.error(), "The buckets in this cluster are closed. " + hint);
+      return import_failed(ran.error(), "The imported buckets no longer accept requests. " + hint);
   if (cli.json) return print_json(*done), kExitOk;
   const std::string left_out = state.way_back ? names_in(state.way_back->left_out) : "";
   if (!left_out.empty())
@@ -172,8 +172,8 @@ Exit run_import_back(const Cli& cli, const ImportStepOptions& given) {
         "{}\n",
         left_out);
   fmt::print(
-      "The buckets in this cluster are closed{}.{}\nNext: run `covey import cancel` to remove the "
-      "imported data\n",
+      "The imported buckets no longer accept requests{}.{}\nNext: run `covey import cancel` to "
+      "remove the imported data\n",
       loses ? "" : ", and the final writes have reached the source store",
       given.run.empty() ? " " + hint : "");
   return kExitOk;
@@ -184,14 +184,16 @@ Exit run_import_back(const Cli& cli, const ImportStepOptions& given) {
 void add_import_switch(Command group) {
   auto& given = group.arguments<ImportStepOptions>();
   group
-      .add("prepare", "run the slow part of the switch while applications are still running",
+      .add("prepare",
+           "prepare for the switch while applications are still running, to reduce downtime",
            run_import_switch<true>, given)
       .example(
           "covey import prepare && ./stop-applications && covey import switch --prepared --yes")
       .json();
   group
       .add("switch",
-           "switch applications to this cluster: copy the final changes and open the buckets",
+           "switch applications to this cluster: copy the final changes and start accepting "
+           "requests",
            run_import_switch<false>, given)
       .example("covey import switch\n  covey import switch --run ./point-to-covey")
       .json()
@@ -211,7 +213,7 @@ void add_import_back(Command group) {
   auto& given = group.arguments<ImportStepOptions>();
   group
       .add("back",
-           "roll back: close the buckets in this cluster and send the final writes to the source "
+           "roll back: stop serving the imported buckets and send the final writes to the source "
            "store",
            run_import_back, given)
       .example("covey import back --run ./point-to-minio")

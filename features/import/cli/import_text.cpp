@@ -73,16 +73,17 @@ std::string phase_text(const api::ImportState& state) {
     return fmt::format("copying metadata: {} ({}) so far", human_count(import.versions, "version"),
                        human_size(import.bytes));
   if (phase == "opening" || (step == "switch" && pending))
-    return "switching: copying the final changes before opening the buckets";
+    return "switching: copying the final changes before accepting requests";
   if (phase == "following" && step == "prepare")
     return pending ? "catching up for the switch" : "waiting for the switch";
   if (phase == "following") return "ready for the switch; " + bodies_text(import);
   if (phase == "open" && step == "finish" && pending)
     return "finishing: running a final comparison of the two stores";
-  if (phase == "open") return "the buckets are open; " + bodies_text(import);
+  if (phase == "open") return "the buckets are accepting requests; " + bodies_text(import);
   if (phase == "closing")
-    return "the buckets are closed; sending the final writes to the source store";
-  return "the buckets are closed; rolled back to the source store";
+    return "rolling back: the buckets are unavailable; sending the final writes to the source "
+           "store";
+  return "rolled back to the source store; the buckets are unavailable";
 }
 
 std::string way_back_text(const api::ImportState& state) {
@@ -248,9 +249,8 @@ std::string import_details(const api::ImportState& state) {
   text += failures_text(import.failed, import.some_failed, "Keys that failed to import");
   text += failures_text(import.failed_bodies, import.some_failed_bodies,
                         "Versions whose data could not be copied");
-  text +=
-      failures_text(import.unproven, import.some_unproven,
-                    "Versions that do not match their ETag but were identical in two downloads");
+  text += failures_text(import.unproven, import.some_unproven,
+                        "Versions with an ETag mismatch (two downloads returned identical data)");
   if (!import.fits && import.room_bytes)
     text += fmt::format(
         "! not enough free space for the remaining data: only {} is available. Add a node with "

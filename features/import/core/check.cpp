@@ -455,8 +455,8 @@ Task<Result<std::string>> doubt_of_counts(const CheckedImport& import, const Che
   if (at.missing_in_other > at.missing && at.missing == 0) co_return "";  // the keys are named
   if (at.missing_in_other > at.missing)
     co_return fmt::format(
-        "a second listing of the source store shows {} missing from this cluster; the check will "
-        "list the keys once the other missing objects have been copied",
+        "a second listing of the source store shows {} missing from this cluster; copy the other "
+        "missing objects, then run the check again to list these keys",
         human_count(at.missing_in_other - at.missing, "more object"));
   CO_TRY(const OldCount count, co_await import.old.count(at.bucket));
   const bool by_keys = count.keys > at.found.keys;

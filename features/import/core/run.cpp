@@ -149,7 +149,7 @@ Task<Status> ImportRun::carry_out(ImportRef request) {
   } else {
     done = co_await answer(
         *request,
-        "the import is no longer in a phase that allows this request; see `covey import status`");
+        "this request is no longer valid in the current import phase; see `covey import status`");
   }
   if (done || !is_overdue() || ledger_.state.phase() != phase ||
       ledger_.state.answered() >= request->attempt() || scope_.stop_requested())
@@ -299,9 +299,10 @@ Task<Status> ImportRun::go_back(ImportRef request) {
   if (!behind.empty() && !request->force()) {
     ledger_.state.set_phase(State::OPENING);
     co_return co_await answer(
-        *request, fmt::format("the source store may be missing some writes, so the buckets are "
-                              "being reopened: {}. Try again later, or roll back with --force",
-                              behind));
+        *request,
+        fmt::format("the source store may be missing some writes ({}), so the buckets will resume "
+                    "accepting requests. Try again later, or roll back with --force",
+                    behind));
   }
   co_return co_await enter(State::CLOSED);
 }

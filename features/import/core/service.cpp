@@ -26,16 +26,16 @@ const char* why_not_now(rows::ImportRow::Action action, const ImportStatus& now)
   const bool gone_back = phase == State::CLOSING || phase == State::CLOSED;
   if (action == Row::CANCEL)
     return closed || phase == State::CLOSED ? ""
-                                            : "the buckets are already open; run `covey import "
-                                              "back` first to roll back to the source store";
+                                            : "the switch has already taken place; run `covey "
+                                              "import back` first to roll back to the source store";
   if (action == Row::BACK)
     return closed ? "there is nothing to roll back before the switch; to end the import, run "
                     "`covey import cancel`"
                   : "";
   if (gone_back) return "the import has been rolled back; to end it, run `covey import cancel`";
   if (action == Row::FINISH)
-    return closed ? "the buckets are not open yet; run `covey import switch` first" : "";
-  if (!closed) return "the buckets are already open";
+    return closed ? "the switch has not taken place yet; run `covey import switch` first" : "";
+  if (!closed) return "the switch has already taken place";
   if (action == Row::COPY) return "";
   if (phase == State::NAMES)
     return "the metadata has not been fully copied yet; run `covey import status --wait` to wait "

@@ -41,7 +41,8 @@ Task<Result<std::string>> next_import_id(Registers& registers, const Topology& t
 
 Result<RegisterTable::Write> ImportStateTable::apply(const std::optional<std::string>& current,
                                                      const Mutation& mutation) const {
-  if (mutation.body.empty()) return fail(ErrorCode::kInvalid, "empty mutation");
+  if (mutation.body.empty())
+    return fail(ErrorCode::kInvalid, "internal error: empty import state update");
   TRY(rows::ImportState now, parse_import_state(current.value_or("")));
   TRY(const rows::ImportState want, parse_import_state(std::string_view(mutation.body).substr(1)));
   Write write;

@@ -369,8 +369,8 @@ class MinioPlanner {
       return list("Service accounts with an unreadable expiration time are not imported", name);
     if (!of_root && has_other_groups(account))
       return list(
-          "Service accounts that are in a group their parent user does not belong to are not "
-          "imported",
+          "Service accounts are not imported if they belong to a group that their parent user is "
+          "not a member of",
           name);
     if (!is_free_key("service account", name, account.secret)) return;
     if (!of_root && !user_ids_.contains(account.parent))

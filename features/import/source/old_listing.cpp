@@ -24,8 +24,8 @@ constexpr std::string_view kNewListing = "[minio_cache:v2,return:]";
 
 tl::unexpected<Error> listing_is_stuck() {
   return fail(ErrorCode::kInvalid,
-              "the source store's listing of this bucket is not advancing. Copy the bucket with a "
-              "tool such as rclone and exclude it from the import");
+              "listing this bucket in the source store is making no progress. Exclude the bucket "
+              "from the import and copy it with a tool such as rclone");
 }
 
 // MinIO's continuation token is its marker in base64.

@@ -65,8 +65,9 @@ Result<AccessKey> sender_key(const std::string& name, const LinksApi::Sources& s
   for (const AccessKey& key : sources.names.everybody()) {
     if (key.display_name != user) continue;
     if (!sources.accounts.policies().document(key.user_id, kLinkPolicy))
-      return fail(ErrorCode::kAlreadyExists,
-                  "user " + user + " already exists and is not a link user; choose another name");
+      return fail(
+          ErrorCode::kAlreadyExists,
+          "user " + user + " already exists and is not a replication user; choose another name");
     if (!newest || newest->created < key.created) newest = key;
   }
   if (newest) return newest->secret_key.clear(), *newest;
@@ -82,8 +83,9 @@ Result<std::vector<std::string>> accepted_now(const api::LinkAcceptRequest& requ
   std::vector<std::string> names;
   for (const NamedBucket& pair : pairs) {
     if (!pair.there.empty())
-      return fail(ErrorCode::kInvalid,
-                  "--bucket accepts only a bucket name here; HERE=THERE is for `covey link add`");
+      return fail(
+          ErrorCode::kInvalid,
+          "--bucket accepts only a bucket name; the HERE=THERE form applies to `covey link add`");
     names.push_back(pair.here);
   }
   if (names.empty()) names.assign(accepted.buckets.begin(), accepted.buckets.end());
@@ -104,7 +106,8 @@ Task<Result<std::string>> LinksApi::owner_for_new_buckets(std::string named) {
   if (!named.empty()) {
     CO_TRY(std::string id, co_await sources_.names.find(named, sources_.soon()));
     if (!sources_.accounts.policies().document(id, kLinkPolicy)) co_return id;
-    co_return fail(ErrorCode::kInvalid, named + " is a link user; specify a different --owner");
+    co_return fail(ErrorCode::kInvalid,
+                   named + " is a replication user; specify a different --owner");
   }
   std::set<std::string> ids;
   for (const AccessKey& key : sources_.names.everybody())

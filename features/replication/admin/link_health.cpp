@@ -54,7 +54,7 @@ Problem failing_link(const std::string& node, const LinkFigures::Link& link) {
   std::replace_if(error.begin(), error.end(), is_control, ' ');
   Problem problem =
       link_problem("link-failing", name, fmt::format("cannot send from node {}: {}", node, error),
-                   "is no longer failing");
+                   "has recovered");
   problem.since.ms = link.report.failing_since_ms();
   problem.means = "changes are queued and will be sent when the link recovers";
   problem.next.push_back("fix the error, then retry: covey link retry " + name);
@@ -65,8 +65,8 @@ Problem failing_link(const std::string& node, const LinkFigures::Link& link) {
 }
 
 Problem link_behind(const LinkReport& report) {
-  Problem problem =
-      link_problem("link-behind", report.link(), "is far behind", "is no longer far behind");
+  Problem problem = link_problem("link-behind", report.link(), "has high replication lag",
+                                 "no longer has high replication lag");
   problem.since.ms = report.oldest_ms();
   problem.means =
       "changes are being made faster than the link can send them, so the destination is out of "
@@ -143,10 +143,10 @@ void tell_links(MetricText& out, const LinkFigures& figures) {
     for (const Link& link : figures.links)
       if (!link.removed) out.line({{"link", link.report.link()}}, value(link));
   };
-  family("covey_link_waiting", "Changes that this node has yet to send over a link.",
+  family("covey_link_waiting", "Changes on this node waiting to be replicated over a link.",
          [](const Link& link) { return link.report.waiting(); });
   family("covey_link_waiting_bytes",
-         "Approximate size of the object data that this node has yet to send over a link.",
+         "Approximate size of the object data on this node waiting to be replicated over a link.",
          [](const Link& link) { return link.report.waiting_bytes(); });
   family("covey_link_oldest_age_seconds",
          "Age of the oldest pending change, or 0 if there is none.",

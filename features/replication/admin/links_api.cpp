@@ -24,9 +24,9 @@ LinksApi::LinksApi(AdminRegistry& admin, Sources sources) : sources_(std::move(s
 Status check_not_way_back(bool is_importing, const std::string& link) {
   if (link != kImportName || !is_importing) return {};
   return fail(ErrorCode::kConflict,
-              "the link `import` is the import's rollback link; without it, new writes would not "
-              "reach the source store. Use `covey import finish` to remove it, or `covey import "
-              "set` to change its key");
+              "the link `import` is required for rollback; without it, new writes would not reach "
+              "the source store. Use `covey import finish` to remove the link, or `covey import "
+              "set` to change its access key");
 }
 
 Task<Result<LinkRef>> LinksApi::find(std::string name) {

@@ -232,7 +232,9 @@ class PlainCarrier final : public Carrier {
     // Also after a PUT with the locks, since a store may ignore their headers.
     CO_TRY(const LockedCopies copies, co_await make_locks_equal(ends, desired));
     if (!copies.found)
-      co_return fail(kLockDeclined, "cannot find the version to lock in the source store");
+      co_return fail(
+          kLockDeclined,
+          "cannot apply object lock settings: the version was not found in the source store");
     co_return changed || copies.changed;
   }
 

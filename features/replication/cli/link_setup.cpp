@@ -207,9 +207,9 @@ Command with_link_settings(Command command, LinkChangeOptions& given, bool adds)
       .option("--region", given.region, "the region of the remote store (default: us-east-1)")
       .option("--ca", given.ca, "a PEM file of trusted CA certificates (default: the system CAs)")
       .option("--virtual-hosts", given.virtual_hosts.on, "use virtual-hosted-style requests")
-      .option(
-          "--bandwidth", given.bandwidth,
-          "the cluster-wide bandwidth limit per second, such as 20Mbit or 2MB (default: unlimited)")
+      .option("--bandwidth", given.bandwidth,
+              "the maximum transfer rate for the whole cluster, such as 20Mbit or 2MB per second "
+              "(default: unlimited)")
       .option("--hours", given.hours,
               "replicate only during these hours in each node's time zone, such as 22:00-06:00 "
               "(default: all)")
@@ -219,7 +219,7 @@ Command with_link_settings(Command command, LinkChangeOptions& given, bool adds)
       .option("--users", given.users.on,
               "also replicate users, policies and the settings of linked buckets")
       .repeatable("--owner", request.owners,
-                  "allow this user's buckets to have rules that use the link (repeatable)")
+                  "allow this user to use the link in replication rules (repeatable)")
       .option("--all-owners", request.all_owners, "like --owner, but for all users")
       .option("--yes", request.versions, "enable versioning without confirmation");
 }

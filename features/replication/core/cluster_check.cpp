@@ -8,7 +8,7 @@ namespace covey {
 namespace {
 
 constexpr std::string_view kDeletedThere =
-    "deleted only at the destination; remove this delete marker there";
+    "deleted only at the destination; remove the delete marker from the destination";
 
 // Where a check goes on.
 struct CheckMark {

@@ -37,7 +37,8 @@ rows::LinkVerdict verdict_of(const Error& error) {
 Status check_item(const rows::LinkItem& item, const LinkRights& may) {
   if (item.key().empty() || item.key().size() > kObjectKeyBytesMax || !is_utf8(item.key()) ||
       item.key().find('\0') != std::string::npos || !rows::LinkItem::Kind_IsValid(item.kind()))
-    return fail(ErrorCode::kInvalid, "the item is not a valid object version");
+    return fail(ErrorCode::kInvalid,
+                "invalid replication request: invalid object key or change type");
   const bool deletes = item.kind() == rows::LinkItem::REMOVED || item.version().deletion();
   if (may(deletes ? LinkRight::kDelete : LinkRight::kWrite, item.key())) return {};
   return fail(ErrorCode::kDenied,
@@ -152,7 +153,8 @@ Task<Status> Receiver::judge_items(Asked& asked, BodySource& piece) {
   const bool many =
       asked.call.verb() == rows::LinkCall::TELL || asked.call.verb() == rows::LinkCall::COMPARE;
   if (!many && asked.call.items_size() != 1)
-    co_return fail(ErrorCode::kInvalid, "A transfer must contain exactly one version.");
+    co_return fail(ErrorCode::kInvalid,
+                   "A replication data request must contain exactly one object version.");
   for (int i = 0; i < asked.call.items_size(); ++i) asked.answer.add_verdicts();
   for (int next = 0; next < asked.call.items_size();) {
     std::vector<Task<Status>> some;
@@ -183,7 +185,8 @@ Task<Status> Receiver::judge(Asked& asked, int index, BodySource& piece) {
   } else if (asked.call.verb() == rows::LinkCall::COMPARE) {
     verdict = co_await compare(asked, item, std::move(*theirs));
   } else if (item.kind() == rows::LinkItem::REMOVED || item.version().deletion()) {
-    verdict = fail(ErrorCode::kInvalid, "a deletion has no object data to transfer");
+    verdict = fail(ErrorCode::kInvalid,
+                   "invalid replication request: a deletion cannot include object data");
   } else {
     Status done = co_await transfer(asked, item.key(), std::move(*theirs), piece);
     if (!done) verdict = tl::unexpected<Error>(std::move(done).error());

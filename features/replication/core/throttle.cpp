@@ -69,7 +69,7 @@ Task<Result<std::unique_ptr<Throttle::Turn>>> Throttle::turn(uint64_t bytes) {
   std::unique_ptr<Turn> turn;
   if (budget_.is_open()) turn = std::make_unique<Turn>(*this, bytes);
   notify();
-  if (!turn) co_return fail(ErrorCode::kCancelled, "the link is not currently sending");
+  if (!turn) co_return fail(ErrorCode::kCancelled, "the replication link is not active");
   co_return turn;
 }
 

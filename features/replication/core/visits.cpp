@@ -84,8 +84,8 @@ Status check_marks(const BucketState& bucket, const std::string& link, const std
   const std::string_view own = bucket.id.view();
   if (hello.bucket_id() == own)
     return bad_link(
-        "destination bucket {} on link {} is the source bucket itself, or a disk copy of it; "
-        "replicate to a new bucket",
+        "destination bucket {} on link {} is the source bucket itself or was cloned from the same "
+        "disks; replicate to a new bucket",
         there, link);
   std::vector<rows::LinkedBucket> all(hello.reached().begin(), hello.reached().end());
   all.emplace_back().set_id(hello.bucket_id());

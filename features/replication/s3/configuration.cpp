@@ -40,10 +40,9 @@ Result<std::string> link_meant(Call& call, const LinkTable& table, std::string_v
 Status check_no_way_back(const rows::LinkRules& rules) {
   for (const auto& rule : rules.rules())
     if (rule.link() == kImportName)
-      return s3_error(
-          S3Code::kInvalidBucketState,
-          "The link `import` is the rollback link to the source store, and only the import can "
-          "change its rules. Wait until `covey import finish` has been run.");
+      return s3_error(S3Code::kInvalidBucketState,
+                      "The link `import` is reserved for import rollback, and its rules cannot be "
+                      "changed. Wait until `covey import finish` has been run.");
   return {};
 }
 

@@ -27,14 +27,14 @@ bool is_fault_of_key(const Error& error) {
 }  // namespace
 
 Status check_restore_source(const BucketState& bucket) {
-  if (bucket.import.closed) return unfit_bucket(bucket, "is unavailable because of an import");
+  if (bucket.import.closed) return unfit_bucket(bucket, "is unavailable during the import");
   if (bucket.has_versions() && bucket.consistency == Consistency::kStrong) return {};
   return unfit_bucket(
       bucket, "has never had versioning enabled, so there are no earlier versions to restore");
 }
 
 Status check_restore_target(const BucketState& target, bool in_place) {
-  if (target.import.closed) return unfit_bucket(target, "is unavailable because of an import");
+  if (target.import.closed) return unfit_bucket(target, "is unavailable during the import");
   if (target.consistency != Consistency::kStrong)
     return unfit_bucket(target, "uses `available` consistency, but a restore requires `strong`");
   if (target.versioning == Versioning::kEnabled || (!in_place && !target.has_versions())) return {};
@@ -89,7 +89,7 @@ Task<Status> RestoreWalk::do_key(const KeyHistory& history, Outcome& outcome) {
   if (!done && !is_fault_of_key(done.error())) co_return tl::unexpected(done.error());
   outcome.kind = done.value_or(Outcome::kFailed);
   if (!done) outcome.why = to_string(done.error());
-  if (outcome.kind == Outcome::kLost) outcome.why = "no version from that time remains";
+  if (outcome.kind == Outcome::kLost) outcome.why = "the version from that time no longer exists";
   if (outcome.kind == Outcome::kChanged) outcome.why = "modified after the restore began";
   co_return Status();
 }

@@ -80,8 +80,8 @@ TEST_CASE("an interrupt ends a send that blocks, and nothing is sent afterwards"
     target.loop.schedule(target.loop.after(std::chrono::milliseconds(20)),
                          [&] { target.sink->interrupt(); });
   });
-  EXPECT(target.send() == "the node stopped sending to the target");
-  EXPECT(target.send() == "the node stopped sending to the target");
+  EXPECT(target.send() == "delivery to the target was interrupted");
+  EXPECT(target.send() == "delivery to the target was interrupted");
 }
 
 }  // namespace covey

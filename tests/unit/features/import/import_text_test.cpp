@@ -15,12 +15,13 @@ TEST_CASE("an import is at 100 % only when every body is here") {
       R"({"phase": "open", "counted": true, "bytes": 1024, "far_bytes": 256,
                                "far_versions": 1, "seconds_left": 600})");
   EXPECT(import_text(import) ==
-         "the buckets are open; 75% of the data copied (768 B of 1.0 KiB), about 10 min left");
+         "the buckets are accepting requests; 75% of the data copied (768 B of 1.0 KiB), about 10 "
+         "min left");
   EXPECT(import_next(import) == "covey import status --wait");
   import.progress->far_bytes = 0u;
   EXPECT(import_text(import).find("99%") != std::string::npos);
   import.progress->far_versions = 0u;
-  EXPECT(import_text(import) == "the buckets are open; all data has been copied");
+  EXPECT(import_text(import) == "the buckets are accepting requests; all data has been copied");
   EXPECT(import_next(import) == "run `covey import check`, then `covey import finish`");
   import.progress->counted = false;
   EXPECT_FALSE(has_all_bodies(import));
