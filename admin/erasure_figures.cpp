@@ -19,7 +19,7 @@ api::ErasureFigures to_api(const ErasureFigures& figures) {
 void tell_erasure(MetricText& out, const ErasureFigures& figures) {
   out.add("covey_coding_freed_bytes", "Space freed by erasure coding on this node.",
           figures.freed_bytes);
-  out.add("covey_coding_left_bytes", "Space that erasure coding has yet to free on this node.",
+  out.add("covey_coding_left_bytes", "Space that pending erasure coding will free on this node.",
           figures.to_free_bytes);
   out.add("covey_coded_at_risk_bytes",
           "Size of the erasure-coded objects that would be lost if this node failed, because "
@@ -49,7 +49,7 @@ std::optional<Problem> coded_at_risk(const std::vector<NodeView>& nodes) {
   problem.kind = "coded-at-risk", problem.severity = Severity::kWarning;
   problem.what = fmt::format(
       "up to {} of erasure-coded objects would be lost if another node failed", human_size(bytes));
-  problem.over = "erasure-coded objects can survive a node failure again";
+  problem.over = "redundancy of the erasure-coded objects has been restored";
   problem.means =
       "the objects remain readable; the data on the offline node is reconstructed on demand";
   problem.next = {"start the offline node, or replace its machine"};

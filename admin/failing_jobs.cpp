@@ -51,8 +51,8 @@ std::vector<Problem> FailingJobs::problems(const std::string& node) const {
   problem.what = fmt::format("node {}: {}", node, fmt::join(parts, "; "));
   // Other servers write some of these errors, and the text goes to terminals.
   std::replace_if(problem.what.begin(), problem.what.end(), is_control, ' ');
-  problem.over = "node " + node + ": background jobs are working again";
-  problem.means = "the work is delayed until a retry succeeds";
+  problem.over = "node " + node + ": background jobs have resumed";
+  problem.means = "the affected jobs are delayed until a retry succeeds";
   problem.next = {fmt::format("check the jobs on {}: covey status --jobs", node)};
   return {problem};
 }

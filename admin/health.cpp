@@ -88,8 +88,8 @@ void tell_losses(const LostObjects& lost, Health& health) {
                           count > kLossesShown ? ", ..." : "");
     problem.means = "reads of these objects fail; all other data is available";
     problem.next = {
-        "bring back a node or disk that stored them, or else restore the objects from a backup or "
-        "delete them"};
+        "reconnect a node or disk that stored these objects, restore them from a backup, or delete "
+        "them"};
     problem.refuses_reads = true;
     health.problems.push_back(std::move(problem));
   }
@@ -150,8 +150,7 @@ void tell_down(const LayoutState& layout, const std::vector<NodeView>& nodes,
           "it was reachable only through " + relay->name + ", so it may still be running",
       problem.next = {};
     if (is_heard_without_path(nodes, member.id))
-      problem.means = "it is running, because its gossip messages are still arriving",
-      problem.next = {};
+      problem.means = "the node is still running and sending gossip messages", problem.next = {};
     if (layout.replaced(member.id) && !outage.any()) {
       const auto heir = std::ranges::find(layout.next->members, member.name, &Member::name);
       problem.next.resize(std::min<size_t>(problem.next.size(), 1));
@@ -179,7 +178,7 @@ void tell_behind(const std::vector<NodeView>& nodes, Health& health) {
             : fmt::format("node {} was offline and is synchronizing {} with the other nodes{}",
                           node.name, human_count(node.partitions_behind, "partition"),
                           node.rows_behind > 0
-                              ? " (" + human_count(node.rows_behind, "row") + " behind)"
+                              ? " (" + human_count(node.rows_behind, "record") + " remaining)"
                               : "");
     problem.over = "node " + node.name + " has caught up";
     const std::string because = node.why_behind();
@@ -196,7 +195,7 @@ void tell_lacking(const std::vector<NodeView>& nodes, Health& health) {
     problem.kind = "blocks-missing", problem.severity = Severity::kBroken, problem.node = node.name;
     problem.what = fmt::format("node {} is missing blocks in {}", node.name,
                                human_count(node.gaps.lacking.size(), "partition"));
-    problem.over = "node " + node.name + " has all its blocks again";
+    problem.over = "node " + node.name + " is no longer missing blocks";
     problem.means = "it is fetching them from the other nodes; do not stop another node yet";
     if (!node.gaps.error.empty()) problem.means += ". The last attempt failed: " + node.gaps.error;
     problem.next = {
@@ -246,7 +245,7 @@ void tell_refused_bodies(const LayoutState& layout, const Outage& outage,
   problem.what = "uploads larger than 4 KiB are rejected for " +
                  unserved_of(layout.current, outage.no_uploads, buckets).keys();
   problem.means =
-      "too few nodes are responding and accepting new data; reads and deletes still work";
+      "too few nodes are online and able to accept new data; reads and deletes still work";
   problem.next = {"delete objects, add disks to data_dirs, or add a node: covey invite"};
   problem.refuses_writes = true;
   health.problems.push_back(std::move(problem));
@@ -291,7 +290,8 @@ void tell_no_quorum(const std::vector<NodeView>& nodes, size_t down, const std::
   problem.next = {
       fmt::format("start the {} not responding", down == 1 ? "node that is" : "nodes that are"),
       seeds_advice(nodes), kReadMeanwhile,
-      fmt::format("only if they are permanently lost, review the data loss first: covey recover {}",
+      fmt::format("only if the nodes are permanently lost, preview the data loss of a recovery: "
+                  "covey recover {}",
                   lost)};
   std::erase(problem.next, "");
   // A recovery beside a member that runs would split the cluster.
@@ -376,7 +376,7 @@ Health judge_health(const LayoutState* layout, const std::vector<NodeView>& node
   if (health.healthy && members < 3) {
     Problem problem;
     problem.kind = "few-nodes", problem.severity = Severity::kNote;
-    problem.what = members == 1 ? "the cluster stores only one copy of all data"
+    problem.what = members == 1 ? "the cluster stores only one copy of each object"
                                 : "both nodes must stay online";
     problem.next = {fmt::format("add {} to survive a failure: covey invite",
                                 members == 1 ? "two nodes" : "a third node")};

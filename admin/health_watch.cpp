@@ -144,7 +144,7 @@ bool HealthWatch::is_voting_member() const {
 HttpResponse HealthWatch::list_members() const {
   const auto layout = topology_.layout();
   if (!layout || !is_voting_member())
-    return text_reply(503, "this node cannot determine the members\n");
+    return text_reply(503, "this node cannot determine the cluster membership\n");
   std::set<std::string> names;
   for (const Member& member : layout->current.members) names.insert(member.name);
   if (layout->next)
@@ -200,7 +200,7 @@ void HealthWatch::tell(MetricText& out) const {
           "1 if the cluster is healthy from this node's point of view, otherwise 0.",
           last().healthy);
   out.family("covey_problem",
-             "A problem that `covey status` reports for any node. The value is always 1.");
+             "Problems reported by `covey status` for any node. The value is always 1.");
   for (const Problem& problem : problems_.list())
     out.line({{"kind", problem.kind},
               {"severity", severity_name(problem.severity)},

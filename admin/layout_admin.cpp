@@ -191,9 +191,10 @@ std::string LayoutAdmin::change_line() const {
   std::string line = "the layout is changing";
   const ChangeView* view = cluster_.mover().view();
   if (!view) return line;
-  line += fmt::format(": {} of {} partition copies moved ({} of {}), {} of {} partitions settled",
-                      view->moves_done(), view->moves(), human_size(view->bytes_done()),
-                      human_size(view->bytes()), view->settled, view->to_settle);
+  line +=
+      fmt::format(": {} of {} partition copies moved ({} of {}), {} of {} partitions synchronized",
+                  view->moves_done(), view->moves(), human_size(view->bytes_done()),
+                  human_size(view->bytes()), view->settled, view->to_settle);
   const auto ms_left = static_cast<int64_t>(view->left_ms);
   if (ms_left > 0) line += ", about " + human_span(ms_left) + " remaining";
   if (!view->waits.empty()) line += "; " + view->waits;
@@ -209,7 +210,7 @@ std::vector<Problem> LayoutAdmin::change_problems() const {
   problem.what = change_line();
   if (problem.what.empty()) return {};
   problem.kind = "layout-change", problem.severity = Severity::kNote;
-  problem.over = "the layout change ended";
+  problem.over = "the layout change has ended";
   const ChangeView* view = cluster_.mover().view();
   if (!view) return {problem};
   problem.since.ms = runtime_.clock.wall_now().ms - static_cast<int64_t>(view->elapsed_ms);
@@ -301,10 +302,10 @@ Task<Result<api::NodeCheck>> LayoutAdmin::check(api::ByNode request) {
   if (member && state.joint()) reasons.push_back(change_line());
   api::NodeCheck shown{.node = node.name, .safe = reasons.empty(), .reasons = reasons};
   if (!member && shown.safe)
-    shown.reasons.push_back(node.name +
-                            (state.gateway(node.id)
-                                 ? " is a gateway, so only its own clients depend on it"
-                                 : " is not a member and stores no data that the cluster needs"));
+    shown.reasons.push_back(
+        node.name + (state.gateway(node.id)
+                         ? " is a gateway, so stopping it affects only the clients connected to it"
+                         : " is not a member and stores no data that the cluster needs"));
   if (!member) co_return shown;
   shown.others = std::move(departure.others);
   api::WithoutMember& left = shown.member.emplace(without(state, member->id, up));

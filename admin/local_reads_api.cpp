@@ -52,9 +52,9 @@ Task<Result<api::LocalReads>> LocalReadsApi::set(bool on) {
 
 void LocalReadsApi::tell(MetricText& out) const {
   const LocalReadCounts& counts = reads_.counts();
-  out.family(
-      "covey_local_reads_total",
-      "Client reads of rows and pages while local reads are enabled, by source of the result.");
+  out.family("covey_local_reads_total",
+             "Metadata reads and listings while local reads are enabled, by whether a lease or a "
+             "quorum served them.");
   out.line({{"answered_by", "lease"}}, counts.leased);
   out.line({{"answered_by", "quorum"}}, counts.missed);
   out.add("covey_read_leases", "Partitions on which this node holds a read lease.",

@@ -26,7 +26,8 @@ void tell_members(MetricText& out, const Topology& topology) {
 void tell_levels(MetricText& out, const Levels& levels) {
   out.family("covey_level", "Current usage of memory pools and queues that grow with the load.");
   for (const Level& one : levels) out.line({{"of", one.name}}, one.used);
-  out.family("covey_level_limit", "Limit of each covey_level series.");
+  out.family("covey_level_limit",
+             "Maximum size of each memory pool or queue reported by covey_level.");
   for (const Level& one : levels) out.line({{"of", one.name}}, one.limit);
 }
 

@@ -126,7 +126,7 @@ void OwnNumbers::tell(MetricText& out) const {
   out.add("covey_cache_fetched_bytes_total", "Bytes fetched into the cache from other nodes.",
           cache.fetched_bytes);
   if (losses_)
-    out.add("covey_lost_objects", "Objects that have no intact copy of some of their data.",
+    out.add("covey_lost_objects", "Objects with at least one block that has no intact copy.",
             losses_->count());
   const Behind behind = sources_.behind();
   out.add("covey_partitions_behind",
@@ -135,7 +135,8 @@ void OwnNumbers::tell(MetricText& out) const {
   out.add("covey_partitions_incomplete",
           "Partitions in which this node is missing blocks, or has not checked them since startup.",
           behind.gaps.unchecked.size() + behind.gaps.lacking.size());
-  out.add("covey_rows_behind", "Rows that this node has not received yet.", behind.rows);
+  out.add("covey_rows_behind", "Metadata records that this node has not received yet.",
+          behind.rows);
 }
 
 }  // namespace covey

@@ -48,8 +48,9 @@ Problem slow_line(const std::string& node, const LineLoad& load, bool uploads) {
                   names_of(load.nodes), static_cast<double>(load.bytes_per_second) * 8 / 1e6);
   problem.over = "node " + node + ": the network link is no longer saturated";
   if (problem.severity == Severity::kNote) return problem;
-  problem.means = fmt::format("a block has been waiting for {}; clients may time out after 60 s",
-                              human_span(ms_of(load.longest_wait)));
+  problem.means =
+      fmt::format("a block transfer has been queued for {}; clients may time out after 60 s",
+                  human_span(ms_of(load.longest_wait)));
   problem.next = {
       "reduce the number of concurrent requests: aws configure set s3.max_concurrent_requests 2"};
   return problem;
@@ -114,8 +115,8 @@ std::vector<Problem> vote_problems(const std::string& node, const std::string& w
   Problem problem;
   problem.kind = "does-not-vote", problem.severity = Severity::kBroken, problem.node = node;
   problem.what = "node " + node + " is not voting: " + waits;
-  problem.over = "node " + node + " is voting again";
-  problem.means = "its copies do not count toward a quorum until it votes again";
+  problem.over = "node " + node + " has rejoined the quorum";
+  problem.means = "its copies do not count toward a majority until it rejoins the quorum";
   if (recover_on.empty()) return {problem};
   problem.means = fmt::format(
       "the cluster can be recovered from {}, which has the newest state, but everything written "
@@ -162,7 +163,7 @@ std::vector<Problem> member_problems(const std::string& node, const Cluster& clu
     Problem problem;
     problem.kind = "given-up-back", problem.node = other.name;
     problem.what = fmt::format(
-        "node {} is back online, but the other nodes ignore it because it was abandoned as lost",
+        "node {} is back online, but the other nodes ignore it because it was declared lost",
         other.name);
     problem.next = {std::move(other.way_back)};
     problems.push_back(std::move(problem));
@@ -179,7 +180,7 @@ std::vector<Problem> clone_problems(const std::vector<MemberView>& members) {
     problem.node = member.meta.name;
     problem.what = fmt::format("node {} has the same ID as {}, so one is a clone of the other",
                                problem.node, member.clone);
-    problem.over = "node " + problem.node + " no longer detects a clone";
+    problem.over = "node " + problem.node + " no longer has a duplicate node ID";
     problem.means =
         "the two nodes do not replicate to each other, so each may have objects that are missing "
         "on the other";
@@ -231,9 +232,10 @@ std::vector<Problem> candidate_problems(Cluster& cluster) {
     problem.what =
         fmt::format("node {} is not {}: {}", name,
                     is_gateway ? "registered as a gateway" : "a member", candidate.waits);
-    problem.means = is_gateway
-                        ? "it serves S3 requests, but would miss a rotation of the cluster secret"
-                        : "it stores no data";
+    problem.means =
+        is_gateway
+            ? "it serves S3 requests, but will not receive the new cluster secret after a rotation"
+            : "it stores no data";
     if (candidate.lacks_space) {
       problem.kind = "no-space-to-join", problem.severity = Severity::kWarning;
       problem.what = fmt::format("node {} cannot join: {}", name, candidate.waits);
@@ -266,7 +268,8 @@ std::vector<Problem> clock_problems(const std::string& node, const ClusterClock:
     if (clock.unset) {
       problem.severity = Severity::kBroken, problem.refuses_reads = problem.refuses_writes = true;
       problem.what = fmt::format("node {}: the clock is set to an implausible date", node);
-      problem.means = "no other node can supply the time, so signed requests are rejected";
+      problem.means =
+          "the time cannot be obtained from another node, so signed requests are rejected";
     }
     problems.push_back(std::move(problem));
   }
@@ -365,7 +368,7 @@ std::vector<Problem> cache_problems(const std::string& node, const std::string& 
   problem.kind = "cache-failing", problem.node = node, problem.disk = dir;
   problem.what = fmt::format("node {}: cannot store blocks in the cache directory {}: {}", node,
                              dir, cache->error);
-  problem.over = "node " + node + ": the cache is working again";
+  problem.over = "node " + node + ": caching has resumed";
   problem.means = "reads still work and are served by the data nodes";
   problem.next = {
       fmt::format("on {}, check that the disk is mounted and has free space: df -h {}", node, dir)};
@@ -377,8 +380,8 @@ std::vector<Problem> row_problems(const std::string& node, const MergedRows::Pro
   Problem problem;
   problem.kind = "rows-wait", problem.severity = Severity::kNote, problem.node = node;
   problem.what = fmt::format(
-      "node {} is holding {} from `available` buckets until their replicas are reachable again",
-      node, human_count(available.hints, "row"));
+      "node {} has queued {} from `available` buckets for replicas that are unreachable", node,
+      human_count(available.hints, "metadata record"));
   return {problem};
 }
 

@@ -62,7 +62,7 @@ Problem role_waits(const LayoutState& layout, const NodeView& node) {
       fmt::format("node {} is configured with role = \"{}\", but is still {}", node.name,
                   role_name(node.wanted_role), node.arbiter ? "an arbiter" : "a data node");
   if (layout.level < kRolesLevel)
-    problem.next = {"upgrade all nodes; roles take effect 10 minutes later"};
+    problem.next = {"upgrade all nodes; roles take effect 10 minutes after the last upgrade"};
   else if (node.wanted_role == NodeRole::kGateway)
     problem.next = {fmt::format(
         "run `covey node remove {0}`, then add the node again: covey node add {0}", node.name)};

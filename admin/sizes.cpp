@@ -39,7 +39,7 @@ std::optional<Problem> quota_problem(const Quota& quota, const Usage& held,
   problem.what =
       fmt::format("{} has used {} of its quota: {}", whose,
                   percent >= 100 ? "all" : fmt::format("{}%", percent), used_of(quota, held));
-  problem.over = "the quota of " + whose + " is no longer near its limit";
+  problem.over = "the quota of " + whose + " is no longer nearly exhausted";
   problem.means = percent >= 100 ? "uploads are rejected; reads and deletes still work"
                                  : "uploads will be rejected when the quota is reached";
   problem.next = {"delete objects, or raise the quota: " + command};
@@ -98,7 +98,7 @@ void tell_sizes(MetricText& out, const Sizes& sizes) {
           all.bytes);
   out.add("covey_sizes_timestamp_seconds", "Time at which the bucket sizes were last collected.",
           static_cast<double>(sizes.at.ms) / 1000);
-  out.add("covey_sizes_partitions_missing", "Partitions whose figures may be incomplete.",
+  out.add("covey_sizes_partitions_missing", "Partitions whose usage statistics may be incomplete.",
           sizes.silent.size() + sizes.behind.size());
   series("covey_bucket_objects", "Number of objects in each of the largest buckets.",
          [&](const BucketState& b) -> Value { return sizes.of(b.id).objects; });

@@ -85,7 +85,7 @@ void UpkeepApi::tell_metadata(MetricText& out) const {
           kept.covered);
   out.add("covey_metadata_snapshots", "Number of retained metadata snapshots.", kept.kept.size());
   out.add("covey_metadata_archived_journal_bytes",
-          "Size of the closed journals retained for a rebuild.", kept.journal_bytes);
+          "Size of the closed journal files retained for metadata recovery.", kept.journal_bytes);
   add_time("covey_metadata_snapshot_timestamp_seconds",
            "Time when the last snapshot was created or confirmed to be current.", kept.current_ms,
            "covey_metadata_snapshot_age_seconds");

@@ -159,7 +159,7 @@ Departure judge_departure(const LayoutState& layout, const std::vector<NodeView>
     out.reasons.push_back("it is still transferring " + human_size(view->block_bytes) +
                           " of blocks to the data nodes");
   if (view->leaving > 0)
-    out.reasons.push_back("it is still handing over " + human_count(view->leaving, "partition"));
+    out.reasons.push_back("it is still transferring " + human_count(view->leaving, "partition"));
   return out;
 }
 

@@ -46,7 +46,7 @@ Status DamagedStart::may_give_up() const {
   if (members_.size() >= kMembersMin) return {};
   return fail(ErrorCode::kUnavailable,
               fmt::format("cannot start: this node's metadata is damaged, and there are too few "
-                          "other nodes to refill it; {} ({})",
+                          "other nodes to restore it from; {} ({})",
                           kAdvice, why_));
 }
 
@@ -59,7 +59,7 @@ Task<Result<bool>> DamagedStart::run() {
   CO_TRY_STATUS(may_give_up());
   log_error(
       "this node is not voting because its metadata is damaged: {}. Checking whether the other "
-      "nodes can refill it",
+      "nodes can restore it",
       why_);
   auto rpc = parse_listen(config_.listen_rpc);
   PeersOptions options{*UvLoop::current(), identity, secrets, *rpc};
@@ -81,8 +81,8 @@ Task<Result<bool>> DamagedStart::run() {
   }
   if (scope_.stop_requested()) co_return false;
   co_return fail(ErrorCode::kUnavailable,
-                 fmt::format("this node's metadata is damaged, and too few other nodes are online "
-                             "and voting to refill it ({} of {}). Start the other nodes first, "
+                 fmt::format("this node's metadata is damaged, and too few other nodes are "
+                             "available to restore it ({} of {}). Start the other nodes first, "
                              "then this node. If most nodes have lost their metadata, {} ({})",
                              vote_.size(), members_.size() - 1, kAdvice, why_));
 }

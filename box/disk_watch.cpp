@@ -165,10 +165,10 @@ std::vector<Problem> DiskWatch::problems() const {
     problem.means = "uploads will be rejected when the disk is full";
     if (!disk.slow && !config_.slow_dirs.empty())
       problem.means =
-          "large objects are stored on the slow disks, but metadata and small objects need this "
-          "disk";
+          "large objects are stored on the slow disks, but metadata and small objects are stored "
+          "on this disk";
     if (is_tight_for_rows(disk))
-      problem.means += "; there is not enough space for the metadata to grow by 50 %";
+      problem.means += "; there is not enough space for the metadata to grow by 50%";
     problems.push_back(std::move(problem));
   }
   return problems;

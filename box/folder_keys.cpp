@@ -40,8 +40,8 @@ Status check_plain(const Config& config) {
                   folder +
                       " contains unencrypted files, and only an empty directory can be encrypted. "
                       "If `covey node check` confirms that the cluster can run without this node, "
-                      "move all of its directories aside and restart it; the other nodes will "
-                      "refill it. Alternatively, set encrypt_folders = false");
+                      "move all of its directories aside and restart it; its data will be restored "
+                      "from the other nodes. Alternatively, set encrypt_folders = false");
   }
   return {};
 }

@@ -87,7 +87,8 @@ void ClusterSecrets::keep_identity() const {
   const Config& config = deps_.config;
   Status kept = save_identity_copy(identity_copy(config), deps_.identity, ring_, config.name);
   if (!kept)
-    log_warn("{}; a rebuild would be unable to restore this node's ID", kept.error().message);
+    log_warn("{}; `covey meta rebuild` will be unable to restore this node's ID",
+             kept.error().message);
 }
 
 void ClusterSecrets::add_to(AdminRegistry& admin, Invitations& invitations) {

@@ -49,7 +49,7 @@ void Ending::give_up_identity(const std::string& why, std::vector<Address> other
               planned.error().message);
     return;
   }
-  log_warn("restarting with a new ID; the other nodes will refill this node");
+  log_warn("restarting with a new ID; this node's data will be restored from the other nodes");
   reborn_ = true;
   stop_this_process();
 }

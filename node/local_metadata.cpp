@@ -145,10 +145,11 @@ std::vector<Problem> LocalMetadata::problems() const {
   if (snapshots.trouble.empty()) return problems;
   Problem problem;
   problem.kind = "no-metadata-copy", problem.node = config_.name;
-  problem.what = fmt::format("node {}: metadata is not being backed up for a rebuild: {}",
-                             config_.name, snapshots.trouble);
+  problem.what =
+      fmt::format("node {}: metadata backups are incomplete: {}", config_.name, snapshots.trouble);
   problem.means =
-      "no data is lost, but some metadata could not be rebuilt if all nodes lost their metadata";
+      "no data is lost, but some metadata would be unrecoverable if the metadata disks of all "
+      "nodes failed";
   problem.next = {"create a snapshot: covey meta snapshot"};
   problems.push_back(std::move(problem));
   return problems;

@@ -27,8 +27,7 @@ void tell_disks(MetricText& out, const DiskWatch& disks, uint64_t capacity_bytes
 void tell_waits(MetricText& out, Duration longest_turn, const DiskWaits& disks) {
   auto seconds = [](Duration time) { return std::chrono::duration<double>(time).count(); };
   out.add("covey_loop_longest_turn_seconds",
-          "Longest time that this node was unable to respond in the last one to two minutes.",
-          seconds(longest_turn));
+          "Longest event loop stall in the last one to two minutes.", seconds(longest_turn));
   Duration longest{0};
   for (const auto& [folder, wait] : disks.recent()) longest = std::max(longest, wait.took);
   out.add(
@@ -50,14 +49,14 @@ void tell_logs(MetricText& out, RequestLog& requests, const BucketLogs* buckets)
 void tell_lines(MetricText& out, const Lines& lines) {
   const LineLoad sent = lines.load(LineWay::kOut), fetched = lines.load(LineWay::kIn);
   out.family("covey_line_bytes_total",
-             "Bytes of blocks transferred in chunks over a network link, for this node's clients "
-             "or for repair.");
+             "Bytes of block data transferred in chunks between nodes, for client requests or for "
+             "repair.");
   out.line({{"way", "out"}, {"for", "clients"}}, sent.bytes);
   out.line({{"way", "out"}, {"for", "repair"}}, sent.background_bytes);
   out.line({{"way", "in"}, {"for", "clients"}}, fetched.bytes);
   out.line({{"way", "in"}, {"for", "repair"}}, fetched.background_bytes);
   out.add("covey_line_wait_seconds",
-          "Time that the oldest client block has been waiting for a network link.",
+          "Age of the oldest queued block transfer for a client request.",
           std::chrono::duration<double>(std::max(sent.longest_wait, fetched.longest_wait)).count());
 }
 
@@ -70,16 +69,16 @@ void tell_rows(MetricText& out, Storage& storage) {
   const RowSync::Totals sync = storage.rows().sync().totals();
   out.add("covey_sync_comparisons_total", "Partitions that were compared with other nodes.",
           sync.catch_ups);
-  out.add("covey_sync_rows_pulled_total", "Rows that this node received from other nodes.",
+  out.add("covey_sync_rows_pulled_total", "Metadata records received from other nodes.",
           sync.rows_pulled);
   out.add("covey_sync_attachments_pulled_total",
-          "Attachments that this node received from other nodes.", sync.attachments_pulled);
-  out.add("covey_sync_pulled_bytes_total",
-          "Bytes of rows and attachments received from other nodes.", sync.bytes_pulled);
-  out.add("covey_sync_rows_served_total", "Rows that this node sent to other nodes.",
+          "Auxiliary metadata records received from other nodes.", sync.attachments_pulled);
+  out.add("covey_sync_pulled_bytes_total", "Bytes of metadata received from other nodes.",
+          sync.bytes_pulled);
+  out.add("covey_sync_rows_served_total", "Metadata records sent to other nodes.",
           sync.rows_served);
-  out.add("covey_sync_rows_settled_total", "Rows whose state this node confirmed with a quorum.",
-          sync.settled);
+  out.add("covey_sync_rows_settled_total",
+          "Metadata records that this node confirmed with a quorum.", sync.settled);
   out.add("covey_tombstones_collected_total",
           "Tombstones of deleted objects that were permanently removed.",
           sync.tombstones_collected);
@@ -88,18 +87,22 @@ void tell_rows(MetricText& out, Storage& storage) {
 
   const MergedRows::Progress merged = storage.rows().merged().progress();
   out.add("covey_available_hints",
-          "Rows of available buckets held on this node for unreachable replicas.", merged.hints);
+          "Metadata records of `available` buckets that are queued on this node for unreachable "
+          "replicas.",
+          merged.hints);
   out.add("covey_available_rows_owed",
-          "Rows of available buckets that are missing on at least one replica.", merged.owed);
+          "Metadata records of `available` buckets that are missing on at least one replica.",
+          merged.owed);
   out.add("covey_available_rows_handed_over_total",
-          "Rows of available buckets that were delivered to their replicas.", merged.handed_over);
+          "Metadata records of `available` buckets that were delivered to their replicas.",
+          merged.handed_over);
   out.add("covey_available_writes_below_majority_total",
-          "Writes to available buckets that reached fewer than a majority of the replicas.",
+          "Writes to `available` buckets that did not reach a majority of the replicas.",
           merged.fewer_copies);
-  out.add("covey_available_clocks_ahead_total", "Rows with timestamps far in the future.",
-          merged.clock_ahead);
+  out.add("covey_available_clocks_ahead_total",
+          "Metadata records with timestamps far in the future.", merged.clock_ahead);
   out.add("covey_available_writes_lost_total",
-          "Concurrent writes that lost a conflict and became noncurrent versions.",
+          "Writes that were superseded by a concurrent write and became noncurrent versions.",
           storage.rows().conflicts().lost());
   out.add("covey_available_versions_dropped_total",
           "Noncurrent versions dropped because the limit was exceeded.",

@@ -18,7 +18,7 @@ Task<Result<api::Remains>> ReadOnlyMode::begin() {
   const Remains remains = co_await cluster_.recovery().remains();
   if (!lacks_quorum(remains))
     co_return fail(ErrorCode::kConflict,
-                   "every partition has a quorum, so reads and writes already work");
+                   "read-only mode is not needed because every partition has a quorum");
   if (!registers_.on()) log_warn("serving reads from the remaining copies without a quorum");
   registers_.set(true);
   co_return api::Remains{cluster_.layout()->current.partitions(), remains.gone, remains.no_quorum,
@@ -47,7 +47,7 @@ std::vector<Problem> ReadOnlyMode::problems() const {
   Problem problem;
   problem.kind = "read-only", problem.node = node_;
   problem.what = fmt::format("node {} is serving reads from the remaining copies", node_);
-  problem.over = fmt::format("node {} is reading from a quorum again", node_);
+  problem.over = fmt::format("node {} has resumed quorum reads", node_);
   problem.means = "reads may miss the most recent writes, and writes are rejected";
   problem.next = {"no action is needed; read-only mode ends when enough nodes respond"};
   return {problem};

@@ -97,7 +97,7 @@ void S3Endpoint::tell_metrics(MetricText& out) const {
   out.add("covey_s3_connections", "Open S3 client connections.", http_.connections());
   out.add("covey_s3_bodies_bytes", "Memory used by request and response bodies in transit.",
           memory.bodies.used());
-  out.add("covey_s3_bodies_waiting", "Requests waiting for memory for their bodies.",
+  out.add("covey_s3_bodies_waiting", "Requests waiting for buffer memory.",
           memory.bodies.waiting());
   out.add("covey_s3_slowed_down_total", "Requests rejected because memory was low.",
           guard_.refused());

@@ -15,14 +15,14 @@ Task<Status> StorageMover::catch_up_rows(PartitionId partition, TimePoint deadli
   if (done.caught_up()) co_return Status();
   co_return fail(ErrorCode::kUnavailable,
                  fmt::format("compared with {} of {}, {} remaining", done.peers_done,
-                             human_count(done.peers, "replica"), human_count(done.left, "row")));
+                             human_count(done.peers, "replica"), human_count(done.left, "record")));
 }
 
 Task<Status> StorageMover::settle(PartitionId partition, TimePoint deadline) {
   CO_TRY(SettleReport done, co_await rows_.settle(partition, deadline));
   if (done.done) co_return Status();
-  co_return fail(ErrorCode::kUnavailable,
-                 fmt::format("waiting for {} to settle", human_count(done.left, "row")));
+  co_return fail(ErrorCode::kUnavailable, fmt::format("waiting for a quorum to confirm {}",
+                                                      human_count(done.left, "record")));
 }
 
 Task<Status> StorageMover::catch_up_blocks(PartitionId partition, TimePoint deadline) {

@@ -137,7 +137,7 @@ Task<Result<ListingThere>> list_there(S3Client& client, std::string bucket, std:
     if (token.empty()) break;
   }
   co_return fail(ErrorCode::kUnavailable,
-                 "the remote store reports more objects to list but does not return any");
+                 "the remote store returned an empty listing that is marked as truncated");
 }
 
 }  // namespace covey

@@ -43,7 +43,8 @@ Trailer MessageCounts::trailer_for(const NodeId& node, bool with_counters, bool 
 Result<Trailer> MessageCounts::receive(const NodeId& from, std::string& head) {
   const std::optional<Trailer> trailer = take_trailer(head);
   if (!trailer)
-    return fail(ErrorCode::kInvalid, "a message from node " + node_name(from) + " has no trailer");
+    return fail(ErrorCode::kInvalid,
+                "invalid message from node " + node_name(from) + ": missing trailer");
   Link& link = links_[from];
   if (std::exchange(link.session, trailer->session) != trailer->session)
     link.format = Link::Format::kUnknown;
@@ -58,10 +59,9 @@ Result<Trailer> MessageCounts::receive(const NodeId& from, std::string& head) {
                          (lost_messages || counters.your_sequence > kv_.durable_sequence());
   // The count must not catch up either, because the sender judges this node by it.
   if (went_back)
-    start_check_.reject(
-        from, counters.recoveries,
-        "its process has lost track of messages that it had already answered, which can happen "
-        "when a VM is rolled back to a snapshot that includes memory");
+    start_check_.reject(from, counters.recoveries,
+                        "its state is older than its earlier responses, which can happen when a VM "
+                        "is rolled back to a snapshot that includes memory");
   else
     marks_.count_message_from(from);
   return *trailer;

@@ -83,8 +83,8 @@ std::string describe(Verdict verdict, const Mark& mark, const SessionStart& star
         start.recovered, mark.sequence);
   if (verdict == Verdict::kCopied)
     return fmt::format(
-        "its disk is an outdated or duplicate copy (this is startup {} at sequence {}, but other "
-        "nodes recorded a different startup {} at sequence {})",
+        "its disk is an outdated copy or a clone (the disk records startup {} at sequence {}, but "
+        "other nodes recorded a different startup {} at sequence {})",
         start.boot, start.recovered, mark.boot, mark.sequence);
   return "no problem was found";
 }
@@ -111,7 +111,7 @@ Result<WitnessRequest> decode_witness_request(std::string_view bytes) {
   request.start = get_start(r);
   uint64_t count = r.varint();
   if (ask < 1 || ask > 3 || count > kHeardMax)
-    return fail(ErrorCode::kInvalid, "malformed witness request");
+    return fail(ErrorCode::kInvalid, "malformed rollback check request");
   for (uint64_t i = 0; i < count && r.ok(); ++i) {
     WitnessRequest::Heard one;
     std::string_view id = r.raw(NodeId::kSize);
@@ -121,7 +121,7 @@ Result<WitnessRequest> decode_witness_request(std::string_view bytes) {
     request.heard.push_back(one);
   }
   if (request.ask == WitnessAsk::kCheck) request.history = get_history(r);
-  if (!r.done()) return fail(ErrorCode::kInvalid, "malformed witness request");
+  if (!r.done()) return fail(ErrorCode::kInvalid, "malformed rollback check request");
   return request;
 }
 
@@ -149,7 +149,7 @@ Result<WitnessReply> decode_witness_reply(std::string_view bytes) {
   while (reply.rollbacks && !r.rest().empty())
     reply.rollbacks->rejected_by.push_back(
         NodeId::from_bytes(r.raw(NodeId::kSize)).value_or(NodeId{}));
-  if (!r.done() || verdict > 2) return fail(ErrorCode::kInvalid, "malformed witness reply");
+  if (!r.done() || verdict > 2) return fail(ErrorCode::kInvalid, "malformed rollback check reply");
   return reply;
 }
 

@@ -53,7 +53,7 @@ void StartCheck::follow_recoveries() {
   if (!rejection_ || rejection_->recoveries >= recoveries || state_ != State::kForgot) return;
   rejection_.reset(), rejected_by_.clear();
   if (damaged_) return;
-  log_info("the cluster was recovered, so this node is no longer barred from voting");
+  log_info("the cluster was recovered, so this node is no longer excluded from the quorum");
   began_ = runtime_.clock.now();
   for (auto& [member, opinion] : opinions_) opinion.answered = false;
   become(State::kAsking);
@@ -138,7 +138,7 @@ Task<void> StartCheck::keep_rejection() {
   for (bool go_on = true; go_on && rejection_;) {
     const Status stored = co_await store_rejection(kv_, channel_.self(), *rejection_);
     if (stored) co_return;
-    log_warn("cannot record that this node must not vote: {}", to_string(stored.error()));
+    log_warn("cannot record this node's exclusion from the quorum: {}", to_string(stored.error()));
     go_on = co_await scope_.sleep(runtime_.clock, kWitnessAgain);
   }
 }
@@ -252,9 +252,9 @@ std::string StartCheck::waits() const {
   for (const auto& [member, opinion] : opinions_) answered += opinion.answered;
   if (damaged_ && topology_->layout()->current.members.size() < 3)
     return why_ +
-           "; there are too few other nodes to refill it. Stop this node and run `covey meta "
-           "rebuild --cluster --replace`";
-  if (!recover_on().empty()) return why_ + "; too few unaffected nodes remain to refill it";
+           "; there are too few other nodes to restore its data from. Stop this node and run "
+           "`covey meta rebuild --cluster --replace`";
+  if (!recover_on().empty()) return why_ + "; too few unaffected nodes remain to restore its data";
   if (state_ == State::kForgot)
     return why_ + "; it will get a new ID as soon as enough other nodes are online";
   return fmt::format(

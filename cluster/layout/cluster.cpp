@@ -61,8 +61,10 @@ Task<Status> Cluster::start() {
   if (!layouts_.state()) {
     CO_TRY(bool empty, registers_empty(kv_));
     if (!empty)
-      co_return fail(ErrorCode::kCorrupt,
-                     std::string("the metadata contains rows but no layout. ") + kRefillAdvice);
+      co_return fail(
+          ErrorCode::kCorrupt,
+          std::string("the metadata store is not empty, but the cluster layout is missing. ") +
+              kRefillAdvice);
   }
   standing_.announce();
   mover_.start(scope_);

@@ -319,7 +319,7 @@ bool LayoutDrafts::balance(LayoutDraft& draft, std::vector<uint64_t> sizes,
     input.free_bytes.push_back(node != nullptr ? node->meta.free_bytes : 0);
   }
   if (!balance_layout(joint.current, input, next)) return false;
-  draft.what.push_back("data is rebalanced by size, for a usable capacity of " +
+  draft.what.push_back("data is rebalanced according to node size, for a usable capacity of " +
                        human_size(weighted_room(next, input.sizes)->bytes));
   return true;
 }

@@ -295,7 +295,8 @@ void LayoutPlanner::pause(const std::vector<NodeId>& joiners) {
 }
 
 std::vector<Candidate> LayoutPlanner::candidates() const {
-  return drafts_.candidates(waits_.empty() ? "it will join as soon as the members agree" : waits_);
+  return drafts_.candidates(
+      waits_.empty() ? "it will join as soon as the members approve the layout change" : waits_);
 }
 
 }  // namespace covey

@@ -76,7 +76,7 @@ Result<PartitionSet> load_leaving(Kv& kv) {
   Reader r(stored->bytes);
   while (r.ok() && !r.rest().empty()) set.insert(r.u16());
   if (!r.done())
-    return fail(ErrorCode::kCorrupt, "the stored list of partitions to hand over is malformed");
+    return fail(ErrorCode::kCorrupt, "the stored list of partitions to transfer is malformed");
   return set;
 }
 

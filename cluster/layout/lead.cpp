@@ -221,8 +221,8 @@ Task<Status> ChangeLeader::revert() {
     co_return fail(ErrorCode::kInvalid, "no layout change is in progress");
   if (is_restoring(*uses_.layouts.state()))
     co_return fail(ErrorCode::kConflict,
-                   "this change refills the restored nodes and cannot be reverted; start the "
-                   "offline nodes, or see `covey recover`");
+                   "this layout change copies data to the restored nodes and cannot be reverted; "
+                   "start the offline nodes, or see `covey recover`");
   co_return co_await end_joint(false);
 }
 

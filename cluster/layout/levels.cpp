@@ -51,7 +51,7 @@ Task<void> LevelRise::add_columns() {
   LayoutChanges::Turn turn(changes_);
   Status done = co_await changes_.propose(*state, std::move(next));
   if (!done)
-    log_debug("cannot add erasure coding columns to the layout yet: {}", to_string(done.error()));
+    log_debug("cannot assign erasure coding shards in the layout yet: {}", to_string(done.error()));
 }
 
 }  // namespace covey

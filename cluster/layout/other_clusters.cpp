@@ -74,9 +74,9 @@ void OtherClusters::retire_if_split_from(const LayoutState& theirs, const Member
       members.size() < 2 || std::ranges::count(members, self->meta.name, &Member::name) == 0)
     return;
   std::string why = fmt::format(
-      "this node is alone in a second cluster; the cluster of {} has the same secret and a member "
-      "named {}. If clients have written to this node, save those objects first (see "
-      "docs/operate/replace-node.md). {}",
+      "this node has formed a separate single-node cluster, but the cluster that {} belongs to has "
+      "the same secret and a member named {}. If clients have written to this node, save those "
+      "objects first (see docs/operate/replace-node.md). {}",
       node.meta.name, self->meta.name, kRefillAdvice);
   log_error("{}", why);
   standing_.retire(std::move(why));
@@ -85,8 +85,8 @@ void OtherClusters::retire_if_split_from(const LayoutState& theirs, const Member
 void OtherClusters::left_behind(const LayoutState& theirs, const MemberView& node) {
   if (!standing_.retired().empty()) return;
   std::string why = fmt::format(
-      "this node was declared lost, and the cluster was recovered without it as {} (reported by "
-      "node {}). This node serves no requests and leaves its stored data unchanged; {}",
+      "this node was declared lost, and the cluster was recovered without it (new cluster ID {}, "
+      "reported by node {}). This node serves no requests and leaves its stored data unchanged; {}",
       theirs.cluster.hex(), node.meta.name, way_back("this node"));
   log_error("{}", why);
   standing_.retire(std::move(why));

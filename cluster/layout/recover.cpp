@@ -25,7 +25,7 @@ std::vector<std::string> Recovery::problems(const RecoveryPlan& plan,
   for (const RecoveryPlan::Node& node : plan.nodes) {
     (node.lost || node.rolled_back ? not_voting : left).push_back(node.id);
     if (node.lost && node.answers) {
-      problems.push_back(node.name + " is responding, so it is not lost");
+      problems.push_back(node.name + " is responding and cannot be declared lost");
     } else if (node.lost && gossip_.alive(node.id)) {
       problems.push_back(node.name + " was online a moment ago; wait a minute and try again");
     } else if (!node.lost && !node.answers) {
@@ -108,7 +108,8 @@ Status Recovery::agree(const LayoutState& value) const {
   if (!damage.empty()) return fail(ErrorCode::kConflict, std::move(damage));
   for (const MemberStatus& one : roster_.members())
     if (has_node(value.lost, one.member.id) && gossip_.alive(one.member.id))
-      return fail(ErrorCode::kConflict, "it still receives gossip from " + one.member.name);
+      return fail(ErrorCode::kConflict,
+                  "the node is still receiving gossip messages from " + one.member.name);
   return {};
 }
 

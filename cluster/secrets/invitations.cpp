@@ -37,9 +37,9 @@ Task<Status> Invitations::visit(std::string box, std::chrono::seconds valid) {
   CO_TRY(std::vector<Address> found, co_await look_up(deps_.runtime.clock, deps_.scope, address));
   std::erase_if(found, [this](const Address& one) { return visited_.contains(one); });
   if (visited_.size() + found.size() > kVisitedMax)
-    co_return fail(
-        ErrorCode::kOverloaded,
-        "too many outgoing invitations are pending on this node; wait for those machines to join");
+    co_return fail(ErrorCode::kOverloaded,
+                   "too many outgoing invitations are pending on this node; wait for the invited "
+                   "machines to join");
   visited_.insert(found.begin(), found.end());
   deps_.scope.spawn(keep_visiting(
       std::move(found), deps_.runtime.clock.after(std::min<Duration>(valid, kVisitsLastMax))));

@@ -300,7 +300,7 @@ Task<void> SecretRotation::finish(std::vector<Member>& members) {
   if (now < *reseal_at_ || to_reseal() == 0) co_return;
   for (SealedTable* table : deps_.sealed) {
     Status resealed = co_await table->reseal(deps_.runtime.clock.after(kResealTimeout));
-    if (!resealed) waits_.push_back("keys to be re-encrypted: " + resealed.error().message);
+    if (!resealed) waits_.push_back("re-encryption of stored keys: " + resealed.error().message);
   }
 }
 

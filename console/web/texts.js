@@ -42,17 +42,17 @@ export default {
   "waiting to join": "wartet auf den Beitritt",
   "catching up": "holt auf",
   "{part} of {all}": "{part} von {all}",
-  "Verifying every disk": "Alle Platten prüfen",
-  "Reclaiming deleted space": "Gelöschten Platz freigeben",
+  "Verifying disks": "Alle Platten prüfen",
+  "Reclaiming disk space": "Gelöschten Platz freigeben",
   "Repairing copies": "Kopien reparieren",
   "Fetching missing copies": "Fehlende Kopien holen",
-  "Delivering copies": "Kopien nachliefern",
-  "Saving the metadata": "Metadaten sichern",
+  "Replicating queued writes": "Kopien nachliefern",
+  "Backing up the metadata": "Metadaten sichern",
   "Verifying the metadata": "Metadaten prüfen",
   "Shrinking the metadata file": "Metadatendatei verkleinern",
   "Automatic deletion": "Automatisches Löschen",
   "{parts}, about {time} left": "{parts}, noch etwa {time}",
-  "Comparing users and keys": "Benutzer und Schlüssel abgleichen",
+  "Synchronizing users and keys": "Benutzer und Schlüssel abgleichen",
   "running": "läuft",
   "last ran on {date}": "lief zuletzt am {date}",
   "idle": "ruht",
@@ -102,19 +102,19 @@ export default {
   "{name} cannot be deleted: {why}": "{name} lässt sich nicht löschen: {why}",
   "{n} other file or version was deleted.|{n} other files or versions were deleted.": "{n} andere Datei oder Version wurde gelöscht.|{n} andere Dateien oder Versionen wurden gelöscht.",
   // pages/boxes
-  "No. Do not unplug {name} now.": "Nein. Schalten Sie {name} jetzt nicht aus.",
+  "Do not shut down {name} now.": "Nein. Schalten Sie {name} jetzt nicht aus.",
   "{name} is not responding.": "{name} antwortet nicht.",
   "Check its power and network connection. It will catch up automatically when it is back online.":
     "Prüfen Sie Strom und Netz. Die Box holt von selbst auf, wenn sie zurück ist.",
   "Loading …": "Die Boxen werden gefragt …",
-  "It is still transferring its data. This page will show when it is safe to unplug.": "Sie übergibt noch ihre Daten. Diese Seite zeigt, wann es sicher ist.",
-  "Without it, files could not be read or written.": "Ohne sie ließen sich Dateien weder lesen noch schreiben.",
-  "Without it, some files might be unreadable. This page will show when it is safe to unplug.":
+  "It is still transferring its data. This page will show when it is safe to shut down.": "Sie übergibt noch ihre Daten. Diese Seite zeigt, wann es sicher ist.",
+  "Without this node, files could not be read or written.": "Ohne sie ließen sich Dateien weder lesen noch schreiben.",
+  "Without this node, some files might be unreadable. This page will show when it is safe to shut down.":
     "Ohne sie wären manche Dateien vielleicht nicht lesbar. Diese Seite zeigt, wann es sicher ist.",
-  "Without it, uploads would be rejected.": "Ohne sie würden Uploads abgelehnt.",
-  "The nodes are still copying or comparing data. This page will show when it is safe to unplug.":
+  "Without this node, uploads would be rejected.": "Ohne sie würden Uploads abgelehnt.",
+  "The nodes are still synchronizing data. This page will show when it is safe to shut this node down.":
     "Die Boxen kopieren oder vergleichen noch Daten. Diese Seite zeigt, wann es sicher ist.",
-  "Yes. {name} can be unplugged.": "Ja. {name} darf ausgeschaltet werden.",
+  "{name} can be shut down safely.": "Ja. {name} darf ausgeschaltet werden.",
   "It holds no data that the cluster needs.": "Sie hält keine Daten, die gebraucht werden.",
   "The other nodes will serve all requests, and it will catch up automatically.":
     "Die anderen Boxen übernehmen so lange alles, und sie holt von selbst auf.",
@@ -133,13 +133,13 @@ export default {
   "Install Covey on the new machine": "Installieren Sie dort Covey",
   "Use any machine with Debian and its own disk, such as a Raspberry Pi or an old laptop.":
     "Ein Raspberry Pi, ein alter Laptop: alles mit Debian und einer eigenen Platte.",
-  "Run this command on it": "Geben Sie dort dies ein",
+  "Run this command on the new machine": "Geben Sie dort dies ein",
   "The invitation is valid until {time}. Keep it secret: anyone who has it can join and read all data.":
     "Der Befehl gilt bis {time}. Wer ihn hat, kann beitreten und alles lesen: Behalten Sie ihn für sich.",
   "If the new node has the same address as {name}, it takes over immediately. Otherwise, {name} must be offline for 15 minutes first.":
     "Unter der Adresse von {name} übernimmt die neue Box sofort. Unter einer anderen Adresse muss {name} erst 15 Minuten stumm sein.",
   "The command as a QR code": "Der Befehl als QR-Code",
-  "Wait for it to appear here": "Die Box erscheint hier",
+  "Wait for the node to join": "Die Box erscheint hier",
   "has joined": "ist beigetreten",
   "No node has asked to join yet.": "Noch hat sich keine Box gemeldet.",
   "Use the button above when the new node has joined.": "Nehmen Sie die Schaltfläche oben, wenn die neue Box beigetreten ist.",
@@ -170,7 +170,7 @@ export default {
   "Invite a gateway": "Gateway einladen",
   "{name} is offline.": "{name} ist aus.",
   "It is a gateway, so only its own clients are affected.": "Es ist ein Gateway: Nur seine eigenen Clients brauchen es.",
-  "Older files have only one copy until then.": "Von älteren Dateien gibt es bis dahin nur eine Kopie.",
+  "Existing files will have only one copy while it is offline.": "Von älteren Dateien gibt es bis dahin nur eine Kopie.",
   "It is an arbiter. While a data node is down, it can store {size} of new files.":
     "Sie ist ein Arbiter. Solange eine Box mit Daten ausfällt, hat sie Platz für {size} an neuen Dateien.",
   "At the past day's write rate, that is enough for about {n} hour.|At the past day's write rate, that is enough for about {n} hours.":
@@ -184,7 +184,7 @@ export default {
   "Close": "Schließen",
   "Invite a node": "Box einladen",
   "You do not have permission to view nodes": "Sie dürfen die Boxen nicht sehen",
-  "Can I unplug it?": "Darf ich sie ausschalten?",
+  "Check before shutdown": "Darf ich sie ausschalten?",
   "What to do": "Was zu tun ist",
   "The data will stay on the nodes that held it before the change.": "Die Daten bleiben auf den Boxen, die sie vorher hatten.",
   "Revert the change": "Änderung zurücknehmen",
@@ -413,7 +413,7 @@ export default {
   "Uptime": "Läuft seit",
   "free of {all}.": "frei, von insgesamt {all}.",
   "{box} will fill up first.": "{box} ist zuerst voll.",
-  "Adding a node with {box} would raise the total to {all}.": "Mit einer weiteren Box von {box} sind es {all}.",
+  "Adding a node with {box} of storage would raise the total to {all}.": "Mit einer weiteren Box von {box} sind es {all}.",
   "unauthenticated client": "jemand ohne gültigen Schlüssel",
   "Explain": "Warum?",
   "request.|requests, up to {most} per minute.": "Anfrage.|Anfragen, bis zu {most} pro Minute.",
@@ -486,7 +486,7 @@ export default {
   "Key name": "Name des Schlüssels",
   "Someone else has changed this setting. Discard your change to see theirs.":
     "Jemand hat diese Einstellung inzwischen geändert. Verwerfen Sie Ihre Änderung, um den neuen Stand zu sehen.",
-  "The form cannot show this JSON.": "Das Formular kann dieses JSON nicht zeigen.",
+  "This JSON cannot be displayed as a form.": "Das Formular kann dieses JSON nicht zeigen.",
   "This setting is not supported for buckets that accept writes on disconnected nodes.": "Ein Bucket, in den jede Box weiterschreibt, kann das nicht haben.",
   "Not saved yet.": "Noch nicht gespeichert.",
   "Discard": "Verwerfen",
@@ -537,7 +537,7 @@ export default {
   // pages/users
   "Does a policy deny it?": "Verbietet es eine Richtlinie?",
   "Does a policy attached to {name} allow it?": "Erlaubt es eine Richtlinie von {name}?",
-  "Is {name} allowed as the bucket owner?": "Darf {name} es als Eigentümer des Buckets?",
+  "Does {name} have access as the bucket owner?": "Darf {name} es als Eigentümer des Buckets?",
   "Does the bucket grant {name} permission?": "Erlaubt der Bucket es {name}?",
   "{name} has access to this bucket, but not for this action. You can change this under Buckets below.": "{name} ist für diesen Bucket zugelassen, aber nicht dafür. Ändern Sie das unten bei Buckets.",
   "{name} has been granted access to this bucket.": "{name} ist für diesen Bucket zugelassen.",
@@ -590,11 +590,11 @@ export default {
   "Several users have this name. Choose one from the list.": "Mehrere Benutzer heißen so. Wählen Sie einen in der Liste.",
   "Remove {name}?": "{name} entfernen?",
   "Users could not be loaded": "Die Benutzer sind gerade nicht lesbar",
-  "reads every bucket": "liest jeden Bucket",
-  "reads and writes every bucket": "liest und schreibt jeden Bucket",
-  "uploads to every bucket": "lädt in jeden Bucket hoch",
-  "all of S3 and IAM": "alles in S3 und IAM",
-  "full access, including nodes": "alles, auch die Boxen",
+  "read access to all buckets": "liest jeden Bucket",
+  "read and write access to all buckets": "liest und schreibt jeden Bucket",
+  "write access to all buckets": "lädt in jeden Bucket hoch",
+  "full access to S3 and IAM": "alles in S3 und IAM",
+  "full access, including cluster management": "alles, auch die Boxen",
   "Policy name": "Name der Richtlinie",
   "Changes affect everyone this policy is attached to.": "Das ändert sie für alle, die sie haben.",
   "shared": "geteilt",
@@ -605,7 +605,7 @@ export default {
   "Choose a policy": "Richtlinie wählen",
   "Attach": "Zuweisen",
   "Write a policy": "Selbst schreiben",
-  "Once any policy grants a user a permission, the user can do only what is explicitly granted, even in their own buckets.":
+  "Users whose policies grant any permission are limited to the permissions explicitly granted, even in their own buckets.":
     "Sobald eine Richtlinie einem Benutzer etwas erlaubt, darf er nur noch das Erlaubte, auch in eigenen Buckets.",
   "You are signed in with this key. Deleting it signs you out.": "Mit diesem Schlüssel sind Sie angemeldet. Das Löschen meldet Sie ab.",
   "Applications, sessions and shared links that use {key} will stop working.":
@@ -639,7 +639,7 @@ export default {
   "Up to date.": "Auf dem neuesten Stand.",
   "No active rules.": "Keine Regel sendet etwas.",
   "Replication has been failing for {time}.": "Kann nicht senden ({time}).",
-  "{time} and {size} behind.": "{time} und {size} im Rückstand.",
+  "Replication lag: {time} ({size} pending).": "{time} und {size} im Rückstand.",
   "Scanning existing files: {n} so far.": "Sieht noch die vorhandenen Dateien durch: bisher {n}.",
   "{n} file failed.|{n} files failed.": "{n} Datei ist fehlgeschlagen.|{n} Dateien sind fehlgeschlagen.",
   "Too few nodes are responding to report progress.": "Es antworten zu wenige Boxen, um den Stand zu nennen.",
@@ -682,13 +682,13 @@ export default {
   "Only from {from} to {until}, in the nodes' local time.": "Nur von {from} bis {until}, nach den Uhren der Boxen.",
   "Copying metadata: {n} so far.": "Die Namen kommen: bisher {n}.",
   "Applications can switch to Covey now.": "Anwendungen können jetzt zu Covey wechseln.",
-  "The buckets are about to open.": "Die Buckets werden gleich geöffnet.",
+  "The buckets will accept requests shortly.": "Die Buckets werden gleich geöffnet.",
   "Applications are using Covey, and all files have been copied.": "Anwendungen nutzen Covey, und alle Dateien sind da.",
   "Applications are using Covey. {percent} % of the files have been copied.": "Anwendungen nutzen Covey. {percent} % der Dateien sind da.",
-  "The buckets are closed. The final changes are being sent to the source store.":
+  "The buckets no longer accept requests. The final changes are being sent to the source store.":
     "Die Buckets sind geschlossen. Die letzten Änderungen gehen zum alten Speicher.",
-  "The buckets are closed. Point the applications to the source store.": "Die Buckets sind geschlossen. Stellen Sie die Anwendungen auf den alten Speicher um.",
-  "The import is ending.": "Der Import wird beendet.",
+  "The buckets no longer accept requests. Point the applications to the source store.": "Die Buckets sind geschlossen. Stellen Sie die Anwendungen auf den alten Speicher um.",
+  "Ending the import.": "Der Import wird beendet.",
   "not counted yet": "noch nicht gezählt",
   "Metadata and users": "Namen und Benutzer",
   "Metadata": "Namen",
@@ -755,7 +755,7 @@ export default {
   "There is not enough space: {size} is available. Add a node first, or choose fewer buckets.":
     "Das passt nicht: Es ist Platz für {size}. Fügen Sie erst eine Box hinzu, oder wählen Sie weniger Buckets.",
   "And {n} more.": "Und {n} weitere.",
-  "What will differ": "Hier anders",
+  "Differences after the import": "Hier anders",
   "Start": "Start",
   "Copying the metadata takes about {names}, after which you can switch. Copying the files takes about {files}.":
     "Die Namen brauchen etwa {names}; dann können Sie wechseln. Die Dateien brauchen etwa {files}.",
@@ -771,23 +771,23 @@ export default {
   "Applications that point to Covey are not being served. Point them back to the source store, or retry the switch.":
     "Anwendungen, die hierher zeigen, bekommen keine Antworten. Stellen Sie sie zurück, oder wechseln Sie noch einmal.",
   "Prepare the switch": "Wechsel vorbereiten",
-  "Copying the final changes before opening the buckets.": "Die letzten Änderungen kommen. Dann werden die Buckets geöffnet.",
+  "Copying the final changes before the buckets accept requests.": "Die letzten Änderungen kommen. Dann werden die Buckets geöffnet.",
   "Catching up with the source store …": "Holt den alten Speicher ein …",
   "Incomplete multipart uploads in the source store are not migrated. Currently open: {n}.":
     "Uploads, die im alten Speicher noch offen sind, kommen nicht mit. Zurzeit: {n}.",
   "Failed files will be missing from Covey: {n}.": "Fehlgeschlagene Dateien werden hier fehlen: {n}.",
-  "Now point the applications to Covey, or stop them. Covey holds their requests for up to 20 seconds, so open the buckets immediately.":
+  "Now point the applications to Covey, or stop them. Covey holds their requests for up to 20 seconds, so complete the switch immediately.":
     "Stellen Sie die Anwendungen jetzt auf Covey um, oder halten Sie sie an. Ihre Anfragen warten hier bis zu 20 Sekunden: Öffnen Sie die Buckets also sofort.",
-  "Open the buckets without these files": "Buckets ohne diese Dateien öffnen",
-  "Open the buckets": "Buckets öffnen",
+  "Complete the switch without these files": "Buckets ohne diese Dateien öffnen",
+  "Complete the switch": "Buckets öffnen",
   "Rollback": "Der Rückweg",
   "Rollback is disabled: nothing is written to the source store.": "Es gibt keinen: In den alten Speicher wird nichts geschrieben.",
-  "The buckets in Covey will be closed permanently. Applications will not be served until they point to the source store.":
+  "The buckets in Covey will permanently stop accepting requests. Applications will not be served until they point to the source store.":
     "Die Buckets werden hier endgültig geschlossen. Anwendungen bekommen keine Antworten, bis sie auf den alten Speicher zeigen.",
-  "Close the buckets": "Buckets schließen",
+  "Confirm the rollback": "Buckets schließen",
   "Writes to Covey are also sent to the source store. You can roll back until you finish the import.":
     "Was hier geschrieben wird, geht auch zum alten Speicher. Bis zum Abschluss können Anwendungen zu ihm zurückkehren.",
-  "The source store is {n} change behind.|The source store is {n} changes behind.": "Ihm fehlt noch {n} Änderung.|Ihm fehlen noch {n} Änderungen.",
+  "{n} change has not been sent to the source store yet.|{n} changes have not been sent to the source store yet.": "Ihm fehlt noch {n} Änderung.|Ihm fehlen noch {n} Änderungen.",
   "The source store is up to date.": "Er ist auf dem neuesten Stand.",
   "Roll back to the source store": "Zum alten Speicher zurückkehren",
   "Covey will stop reading from and writing to the source store, and rollback will no longer be possible.":

@@ -138,11 +138,13 @@ void Routes::note_failure(const NodeId& node, const PeerRoute& route, const std:
   std::string text;
   if (route.kind == PeerRoute::Kind::kReverse)
     text = fmt::format(
-        "the node was asked to connect to TCP port {} on this node, but no connection arrived",
+        "requested a reverse connection to TCP port {} on this node, but the remote node did not "
+        "connect",
         port_.port());
   else if (why.empty())
     text = fmt::format(
-        "the node was asked to connect to the gossip port (TCP) of {}, but no connection arrived",
+        "requested a connection to the gossip port (TCP) of {}, but the remote node did not "
+        "connect",
         node_name(route.relay));
   else
     text = fmt::format("cannot connect to the gossip port (TCP) of relay {}: {}",

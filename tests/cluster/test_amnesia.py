@@ -16,7 +16,7 @@ from process import BINARY
 
 pytestmark = pytest.mark.long
 FORGOT = "its disk lost"
-COPY = "outdated or duplicate copy"
+COPY = "outdated copy or a clone"
 KILLS = 25 * LONG
 
 

@@ -205,9 +205,9 @@ def test_two_damaged_nodes_give_nothing_up(cluster, bucket):
         older(cluster, k)
         shutil.copyfile(lmdb(cluster, k), lmdb(cluster, k) + ".sound")
         hide_rows(lmdb(cluster, k))
-        asked = cluster.log(k).count("Checking whether the other nodes can refill it")
+        asked = cluster.log(k).count("Checking whether the other nodes can restore it")
         launch(cluster, k)
-        wait_until(f"node {k} asks", lambda k=k, asked=asked: cluster.log(k).count("Checking whether the other nodes can refill it") > asked)
+        wait_until(f"node {k} asks", lambda k=k, asked=asked: cluster.log(k).count("Checking whether the other nodes can restore it") > asked)
     time.sleep(3)
     assert {k: len(set_aside(cluster, k)) for k in (2, 3)} == count
     # One of the two is put in order: with it, a majority refills the other.

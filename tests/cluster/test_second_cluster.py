@@ -68,7 +68,7 @@ def test_a_node_that_has_split_off_stops_serving(cluster, bucket):
     lose_folders(cluster)
     pathlib.Path(cluster.dir, "node1/cluster.secret.peers").unlink()
     cluster.start(1, wait=False)
-    wait_until("it notices", lambda: "alone in a second cluster" in cluster.log(1) and not cluster.status(1)["healthy"])
+    wait_until("it notices", lambda: "separate single-node cluster" in cluster.log(1) and not cluster.status(1)["healthy"])
     wait_until("it listens", lambda: "serving S3" in cluster.log(1).rpartition("created cluster")[2])
     with pytest.raises(ClientError) as refused:
         cluster.client(1).get_object(Bucket=bucket, Key="k")

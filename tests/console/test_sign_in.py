@@ -94,7 +94,7 @@ def test_german_follows_the_browser_and_fits_a_phone(new_tab, carol):
         tab.shows(text)
         tab.check_looks("german-" + page)
     tab.click("English")
-    tab.shows("can be unplugged")
+    tab.shows("can be shut down safely")
     expect(tab.page.locator("html")).to_have_attribute("lang", "en")
 
 

@@ -24,7 +24,7 @@ def test_an_upgrade_hands_out_nothing_and_old_boxes_are_shown(cluster, new_tab):
     tab = new_tab().sign_in(carol.key)
     tab.shows("Last hour")
     tab.click("node2")
-    tab.shows("Yes. node2 can be unplugged")
+    tab.shows("node2 can be shut down safely")
     tab.open("files", bucket=bucket.name, file="notes")
     tab.shows("stored before")
     assert cluster.client_of(*carol.key, 2).get_object(Bucket=bucket.name, Key="notes")["Body"].read() == b"stored before"

@@ -47,7 +47,7 @@ function problemLink({ kind, user, bucket, node, next }) {
   if (kind === "quota-nearly-used") return [user ? to("users", { user }) : to("settings", { bucket }), t("Raise the quota")];
   if (kind === "node-down" && next.length > 0 && !session.status.summary.startsWith("UNAVAILABLE")) return [to("boxes", { box: node }), t("Remove or replace this node")];
   if (kind === "import-unfinished") return ["#import", t("Go to the import")];
-  if (kind === "no-member") return [to("boxes", { box: node }), t("Can I unplug it?")];
+  if (kind === "no-member") return [to("boxes", { box: node }), t("Check before shutdown")];
   return ["few-nodes", "uploads-refused", "lone-box", "zone-needed"].includes(kind) && ["#boxes", t("Add a node")];
 }
 
@@ -82,7 +82,7 @@ function room({ bytes, free_bytes: free, full_first: first, one_more_box: more }
   return h("div.line",
     h("div", h("p", h("span.big", size(free)), " ", t("free of {all}.", { all: size(bytes) })),
       h("p.soft", first && t("{box} will fill up first.", { box: first }), " ",
-        more?.bytes > bytes && t("Adding a node with {box} would raise the total to {all}.", { box: size(more.capacity_bytes), all: size(more.bytes) }))),
+        more?.bytes > bytes && t("Adding a node with {box} of storage would raise the total to {all}.", { box: size(more.capacity_bytes), all: size(more.bytes) }))),
     may("InviteNode") && h("a.button.end", { href: "#boxes" }, t("Add a node")));
 }
 

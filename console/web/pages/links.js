@@ -16,7 +16,7 @@ function state(link, buckets) {
   const waiting = total(buckets, "waiting"), failed = total(buckets, "failed");
   const news = [
     buckets.some((one) => one.error) && [t("Replication has been failing for {time}.", { time: age("failing_since_ms") }), "broken"],
-    waiting > 0 && [t("{time} and {size} behind.", { time: age("oldest_ms"), size: size(total(buckets, "waiting_bytes")) })],
+    waiting > 0 && [t("Replication lag: {time} ({size} pending).", { time: age("oldest_ms"), size: size(total(buckets, "waiting_bytes")) })],
     total(buckets, "walking") > 0 && [t("Scanning existing files: {n} so far.", { n: total(buckets, "walked") })],
     failed > 0 && [t("{n} file failed.|{n} files failed.", { n: failed }), "warning"],
   ].filter(Boolean);

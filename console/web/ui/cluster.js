@@ -39,9 +39,9 @@ export const usage = (used, all) => h("div.disk", gauge(used / all), h("span", t
 
 // Nothing for the many small jobs: they are shown by their names, and only when they fail.
 export const jobTitle = (name) => ({
-  scrub: t("Verifying every disk"), reclaim: t("Reclaiming deleted space"), repairs: t("Repairing copies"), resync: t("Fetching missing copies"),
-  hints: t("Delivering copies"), snapshots: t("Saving the metadata"), "metadata-check": t("Verifying the metadata"), lifecycle: t("Automatic deletion"),
-  "metadata-compaction": t("Shrinking the metadata file"), "control-tables": t("Comparing users and keys"), "size-book": t("Calculating bucket usage"),
+  scrub: t("Verifying disks"), reclaim: t("Reclaiming disk space"), repairs: t("Repairing copies"), resync: t("Fetching missing copies"),
+  hints: t("Replicating queued writes"), snapshots: t("Backing up the metadata"), "metadata-check": t("Verifying the metadata"), lifecycle: t("Automatic deletion"),
+  "metadata-compaction": t("Shrinking the metadata file"), "control-tables": t("Synchronizing users and keys"), "size-book": t("Calculating bucket usage"),
 })[name];
 
 const progressRow = (title, done, all, text, still) =>

@@ -62,8 +62,9 @@ TEST_CASE("the health of a cluster in one sentence") {
       recovering.summary.starts_with("recovering: all data is available; node n2 is catching up"));
   REQUIRE(recovering.problems.size() == 1);
   EXPECT(recovering.problems[0].kind == "catching-up");
-  EXPECT(recovering.problems[0].what.ends_with(
-      "n2 was offline and is synchronizing 1 partition with the other nodes (7 rows behind)"));
+  EXPECT(
+      recovering.problems[0].what.ends_with("n2 was offline and is synchronizing 1 partition with "
+                                            "the other nodes (7 records remaining)"));
   // What lasts is said.
   back[1].behind_because = "no_space: the metadata disk is full: free space on it";
   recovering = health_of(&three, back);

@@ -8,25 +8,25 @@ import { jobRow, jobTitle, usage } from "../../ui/cluster.js";
 import { button, details, english, failure, outcome, sentence } from "../../ui/parts.js";
 
 function loss(check) {
-  if (check.without_quorum > 0) return t("Without it, files could not be read or written.");
-  if (check.without_blocks > 0) return t("Without it, some files might be unreadable. This page will show when it is safe to unplug.");
-  return check.without_uploads > 0 ? t("Without it, uploads would be rejected.") : t("The nodes are still copying or comparing data. This page will show when it is safe to unplug.");
+  if (check.without_quorum > 0) return t("Without this node, files could not be read or written.");
+  if (check.without_blocks > 0) return t("Without this node, some files might be unreadable. This page will show when it is safe to shut down.");
+  return check.without_uploads > 0 ? t("Without this node, uploads would be rejected.") : t("The nodes are still synchronizing data. This page will show when it is safe to shut this node down.");
 }
 
 function verdict(box, asked) {
   const { value: check, error } = asked;
-  const say = (look, text) => h("p.verdict", { class: look }, text), no = say("broken", t("No. Do not unplug {name} now.", box));
+  const say = (look, text) => h("p.verdict", { class: look }, text), no = say("broken", t("Do not shut down {name} now.", box));
   if (!box.answers && box.role === "gateway") return [say("soft", t("{name} is offline.", box)), h("p", t("It is a gateway, so only its own clients are affected."))];
   if (!box.answers) return [say("broken", t("{name} is not responding.", box)), h("p", t("Check its power and network connection. It will catch up automatically when it is back online."))];
   if (error) return failure(error);  // an old "yes" must not stay
   // A box that has just left still hands over, which only the next status tells.
   if (!check || isOld(asked) || (check.partitions === undefined && box.member)) return say("soft", t("Loading …"));
   if (box.role === "out" && box.partitions_to_hand_over > 0)
-    return [no, h("p", t("It is still transferring its data. This page will show when it is safe to unplug.")), h("p.soft.small", t("{n} partition remains.|{n} partitions remain.", { n: box.partitions_to_hand_over }))];
+    return [no, h("p", t("It is still transferring its data. This page will show when it is safe to shut down.")), h("p.soft.small", t("{n} partition remains.|{n} partitions remain.", { n: box.partitions_to_hand_over }))];
   if (!check.safe) return [no, h("p", loss(check)), check.reasons.map((reason) => h("p.soft.small", sentence(reason)))];
-  return [say("well", t("Yes. {name} can be unplugged.", box)),
+  return [say("well", t("{name} can be shut down safely.", box)),
     h("p", !check.partitions ? t("It holds no data that the cluster needs.") : t("The other nodes will serve all requests, and it will catch up automatically."), " ",
-      check.with_one_copy > 0 && [t("Older files have only one copy until then."), " "],
+      check.with_one_copy > 0 && [t("Existing files will have only one copy while it is offline."), " "],
       check.no_further_failure > 0 && t("Until it is back, the cluster cannot tolerate another failure.")),
     box.self && h("p.soft", t("That node serves this page. Use the console on another node while it is offline."))];
 }

@@ -35,12 +35,12 @@ export function invitation() {
     const arrived = session.status.nodes.filter((box) => !before.includes(box.id)), done = arrived.length > 0 && "done";
     return h("ol.steps", { key: text, tabindex: -1, autofocus: true },
       h("li", { class: done }, h("h3", t("Install Covey on the new machine")), h("p.soft", t("Use any machine with Debian and its own disk, such as a Raspberry Pi or an old laptop."))),
-      h("li", { class: done || "now" }, h("h3", t("Run this command on it")), command(text),
+      h("li", { class: done || "now" }, h("h3", t("Run this command on the new machine")), command(text),
         h("p.soft", t("The invitation is valid until {time}. Keep it secret: anyone who has it can join and read all data.", { time: time(ends) })),
         old && !old.answers && h("p", t("If the new node has the same address as {name}, it takes over immediately. Otherwise, {name} must be offline for 15 minutes first.", old)),
         h("svg.qr", { viewBox: `0 0 ${qr.side} ${qr.side}`, role: "img", "aria-label": t("The command as a QR code"), "shape-rendering": "crispEdges" }, h("path", { d: qr.d })),
         plainHttpNote()),
-      h("li", { class: done && "now" }, h("h3", t("Wait for it to appear here")),
+      h("li", { class: done && "now" }, h("h3", t("Wait for the node to join")),
         h("div", { role: "status" }, done ? arrived.map((box) => h("p", box.name, " ", stateOf(box) || h("span.well", t("has joined")))) : h("p.soft", t("No node has asked to join yet.")))),
       old?.answers && h("li", h("h3", t("Drain {name}", old)), h("p.soft", t("Use the button above when the new node has joined."))));
   }

@@ -30,7 +30,7 @@ export default function boxesPage(params, signal) {
 
   const row = (box) => h("tr", { key: box.id },
     h("td", mark([petalOf(box)]), box.name, h("div.small", stateOf(box))), h("td", box.zone), h("td.not-phone.mono", box.address.replace(/:\d+$/, "")), h("td.not-phone", box.version),
-    h("td.right", h("a.button", { href: to("boxes", { box: box.id }), "aria-current": box.id === opened?.id }, box.answers || box.role === "gateway" ? t("Can I unplug it?") : t("What to do"))));
+    h("td.right", h("a.button", { href: to("boxes", { box: box.id }), "aria-current": box.id === opened?.id }, box.answers || box.role === "gateway" ? t("Check before shutdown") : t("What to do"))));
 
   const askRevert = () => act.ask(t("The data will stay on the nodes that held it before the change."), t("Revert the change"), () => api("revert-layout"));
 

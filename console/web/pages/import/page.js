@@ -21,11 +21,11 @@ function headline(state) {
   return {
     names: t("Copying metadata: {n} so far.", { n: state.versions }),
     following: t("Applications can switch to Covey now."),
-    opening: t("The buckets are about to open."),
+    opening: t("The buckets will accept requests shortly."),
     open: hasAllFiles(state) ? t("Applications are using Covey, and all files have been copied.") : t("Applications are using Covey. {percent} % of the files have been copied.", { percent }),
-    closing: t("The buckets are closed. The final changes are being sent to the source store."),
-    closed: t("The buckets are closed. Point the applications to the source store."),
-    ending: t("The import is ending."),
+    closing: t("The buckets no longer accept requests. The final changes are being sent to the source store."),
+    closed: t("The buckets no longer accept requests. Point the applications to the source store."),
+    ending: t("Ending the import."),
   }[state.phase];
 }
 

@@ -73,7 +73,7 @@ export function importStart(started) {
         section(t("Buckets"), h("table", heads([t("Bucket")], [t("Files"), "right"], [t("Size"), "right"]), h("tbody", buckets.slice(0, BUCKETS_SHOWN).map(bucketRow))),
           buckets.length > BUCKETS_SHOWN && h("p.soft", t("And {n} more.", { n: buckets.length - BUCKETS_SHOWN }))),
         section(t("Users"), h("p.wraps", usersText(survey))),
-        notes.length > 0 && section(t("What will differ"), h("ul.stack", notes.map((note) => h("li.wraps", sentence(note))))),
+        notes.length > 0 && section(t("Differences after the import"), h("ul.stack", notes.map((note) => h("li.wraps", sentence(note))))),
         section(t("Start"),
           h("p", exact ? t("Copying the metadata takes about {names}, after which you can switch. Copying the files takes about {files}.", times) : t("Copying the metadata takes more than {names}, after which you can switch. Copying the files takes more than {files}.", times)),
           outcome(act), h("p.line", button([t("Start the import"), act.busy && " …"], start, { class: "first", "aria-disabled": act.busy }),

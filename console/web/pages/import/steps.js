@@ -30,15 +30,15 @@ export function importSteps(reload) {
       state.wish === "switch" && warning(t("Applications that point to Covey are not being served. Point them back to the source store, or retry the switch.")),
       button([t("Prepare the switch"), switching.busy && " …"], prepare, { class: "first", "aria-disabled": switching.busy })];
     if (state.phase === "opening" || (state.wish === "switch" && waits)) {
-      content = h("p.moving", { role: "status" }, t("Copying the final changes before opening the buckets."));
+      content = h("p.moving", { role: "status" }, t("Copying the final changes before the buckets accept requests."));
     } else if (state.wish === "prepare" && waits) {
       content = [h("p.moving", { role: "status" }, t("Catching up with the source store …")), callOff];
     } else if (state.wish === "prepare" && !state.refusal) {
       content = [
         uploads > 0 && warning(t("Incomplete multipart uploads in the source store are not migrated. Currently open: {n}.", { n: uploads })),
         state.failed > 0 && warning(t("Failed files will be missing from Covey: {n}.", { n: state.failed })),
-        h("p", { role: "status" }, t("Now point the applications to Covey, or stop them. Covey holds their requests for up to 20 seconds, so open the buckets immediately.")),
-        h("p.line", button(state.failed > 0 ? t("Open the buckets without these files") : t("Open the buckets"),
+        h("p", { role: "status" }, t("Now point the applications to Covey, or stop them. Covey holds their requests for up to 20 seconds, so complete the switch immediately.")),
+        h("p.line", button(state.failed > 0 ? t("Complete the switch without these files") : t("Complete the switch"),
           wish(switching, "switch", { force: state.failed > 0 }), { class: state.failed > 0 ? "broken" : "first" }), callOff)];
     }
     return section(t("Switch"), outcome(switching), refusal(state, "prepare", "switch"), content);
@@ -47,11 +47,11 @@ export function importSteps(reload) {
   function wayBackSection(state) {
     const { waiting, failed } = state.way_back, open = state.phase === "open";
     if (state.no_way_back) return section(t("Rollback"), h("p", t("Rollback is disabled: nothing is written to the source store.")));
-    const back = () => returning.ask(t("The buckets in Covey will be closed permanently. Applications will not be served until they point to the source store."), t("Close the buckets"), () => api("back-import"));
+    const back = () => returning.ask(t("The buckets in Covey will permanently stop accepting requests. Applications will not be served until they point to the source store."), t("Confirm the rollback"), () => api("back-import"));
     return section(t("Rollback"),
       h("p", open ? t("Writes to Covey are also sent to the source store. You can roll back until you finish the import.")
         : !state.opened_ms && t("After the switch, writes to Covey are also sent to the source store."), " ",
-      state.opened_ms > 0 && (waiting > 0 ? t("The source store is {n} change behind.|The source store is {n} changes behind.", { n: waiting }) : failed === 0 && t("The source store is up to date.")), " ",
+      state.opened_ms > 0 && (waiting > 0 ? t("{n} change has not been sent to the source store yet.|{n} changes have not been sent to the source store yet.", { n: waiting }) : failed === 0 && t("The source store is up to date.")), " ",
       failed > 0 && h("a.warning", { href: "#links" }, t("{n} file failed.|{n} files failed.", { n: failed }))),
       state.way_back.error && failure(new Error(state.way_back.error)), outcome(returning), refusal(state, "back"),
       open && may("ManageImport") && button(t("Roll back to the source store"), back));

@@ -42,7 +42,7 @@ function editor(setting, bucket, saved) {
     try {
       return setting.form(draft, stored.value, bucket);
     } catch {
-      return h("p.soft", t("The form cannot show this JSON."));
+      return h("p.soft", t("This JSON cannot be displayed as a form."));
     }
   }
 

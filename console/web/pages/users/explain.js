@@ -38,7 +38,7 @@ function reasonOf({ reason }, name) {
 
 // The four questions of docs/guide/policies.md, until one decides.
 function steps({ allowed, policy, reason }, name) {
-  const questions = [t("Does a policy deny it?"), t("Does a policy attached to {name} allow it?", { name }), t("Is {name} allowed as the bucket owner?", { name }), t("Does the bucket grant {name} permission?", { name })];
+  const questions = [t("Does a policy deny it?"), t("Does a policy attached to {name} allow it?", { name }), t("Does {name} have access as the bucket owner?", { name }), t("Does the bucket grant {name} permission?", { name })];
   const last = [policy && !allowed, policy && policy !== OF_BUCKET, reason.startsWith("the sender owns"), true].findIndex(Boolean);
   const answer = (i) => (i === last ? h("span", { class: allowed ? "well" : "broken" }, allowed || i === 0 ? t("yes") : t("no")) : h("span.soft", i < last ? t("no") : t("not evaluated")));
   return h("ol.why", questions.map((question, i) => h("li", { class: i > last && "unasked" }, h("span.soft", i + 1), h("span", question), answer(i))));

@@ -13,8 +13,8 @@ export const EXAMPLE = pretty({
 
 const isReadyMade = (arn) => arn?.startsWith("arn:aws:iam::aws:");
 const meaningOf = (name) => ({
-  readonly: t("reads every bucket"), readwrite: t("reads and writes every bucket"), writeonly: t("uploads to every bucket"),
-  admin: t("all of S3 and IAM"), "covey-admin": t("full access, including nodes"),
+  readonly: t("read access to all buckets"), readwrite: t("read and write access to all buckets"), writeonly: t("write access to all buckets"),
+  admin: t("full access to S3 and IAM"), "covey-admin": t("full access, including cluster management"),
 })[name];
 
 // `policy` without a name: a new one, which may not have a name in `taken`.
@@ -63,7 +63,7 @@ export function policySection(holder, changed) {
     h("form.line", { onsubmit: give }, select(form, "arn", [["", t("Choose a policy")], ...options()], { required: true, "aria-label": t("Choose a policy") }),
       submit(t("Attach"), act), opener(t("Write a policy"), {}, "quiet")),
     opened?.id === "" && opened.view(),
-    holder.kind !== "Role" && h("p.soft.small", t("Once any policy grants a user a permission, the user can do only what is explicitly granted, even in their own buckets."))]);
+    holder.kind !== "Role" && h("p.soft.small", t("Users whose policies grant any permission are limited to the permissions explicitly granted, even in their own buckets."))]);
 
   return { view, reload };
 }
