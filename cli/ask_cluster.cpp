@@ -84,7 +84,7 @@ struct Door {
   void fail_with(int error) {
     if (error == EAGAIN || error == EINTR || error == EINPROGRESS) return;
     outcome = error == ECONNREFUSED
-                  ? "connection refused: nothing is listening there, or a firewall rejected it"
+                  ? "connection refused: the port is closed or blocked by a firewall"
                   : std::string("unreachable: ") + std::strerror(error);
   }
 };

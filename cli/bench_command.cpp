@@ -193,7 +193,7 @@ void print_bench(const api::BenchReport& report) {
   for (const api::BenchResult& result : report.results) print_limits(result);
   if (!report.silent.empty()) fmt::print("\nnot measured: {}\n", names_in(report.silent));
   fmt::print(
-      "\nThe GET workloads read newly written objects, so most data was served from memory.\n");
+      "\nThe GET workloads used newly written objects, so most data was served from memory.\n");
 }
 
 Exit run_bench(const Cli& cli, const BenchOptions& options) {

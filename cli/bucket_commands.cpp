@@ -62,7 +62,7 @@ void print_bucket(const api::Bucket& bucket) {
     fmt::print("  default storage class: {}\n", bucket.storage_class);
   if (bucket.stale_reads)
     fmt::print(
-        "  stale reads are on: a disconnected site serves its own copy, which may be out of "
+        "  stale reads are enabled: a disconnected site serves its local copy, which may be out of "
         "date\n");
   if (!bucket.log.empty()) fmt::print("  requests are logged {}\n", bucket.log);
   for (const std::string& rule : bucket.rules) fmt::print("  rule {}\n", rule);
@@ -81,8 +81,8 @@ void add_bucket_commands(Command root) {
       .option("--key", create.owner.key, "an access key of the owner")
       .required()
       .option("--consistency", create.consistency,
-              "`strong` (default) or `available`; with `available`, disconnected sites keep "
-              "accepting writes and concurrent writes are merged")
+              "the consistency mode: `strong` (default) or `available`; with `available`, "
+              "disconnected sites keep accepting writes and concurrent writes are merged")
       .one_of({"strong", "available"});
   auto& named = root.arguments<api::ByBucket>();
   add("conflicts",
@@ -102,11 +102,12 @@ void add_bucket_commands(Command root) {
       "set a user's permissions on a bucket; omit --read, --write and --owner to revoke them",
       allow.bucket, showing(api::kGrantBucket, print_bucket), allow)
       .example("covey bucket allow photos --key CV... --read --write")
-      .option("--key", allow.grantee.key, "the user, by access key")
+      .option("--key", allow.grantee.key, "identify the user by access key")
       .option("--user,--user-id", allow.grantee.user, "the user name or ID")
-      .option("--read", allow.read, "list the bucket and read objects")
-      .option("--write", allow.write, "write and delete objects")
-      .option("--owner", allow.owner, "read, write, and change all settings except the policy");
+      .option("--read", allow.read, "allow listing the bucket and reading objects")
+      .option("--write", allow.write, "allow writing and deleting objects")
+      .option("--owner", allow.owner,
+              "allow reading, writing, and changing all bucket settings except the policy");
   auto& give = root.arguments<api::OwnerChange>();
   add("give", "transfer a bucket to another user", give.bucket, run_bucket_give, give)
       .example("covey bucket give photos --user alice")
@@ -122,9 +123,7 @@ void add_bucket_commands(Command root) {
       "let a disconnected site serve reads from its own copy of a bucket instead of returning 503",
       named.bucket, run_stale_reads, named.bucket, state)
       .example("covey bucket stale-reads registry on")
-      .option(
-          "state", state,
-          "`on` or `off`; these responses may be out of date and carry the x-covey-stale header")
+      .option("state", state, "`on` or `off`; stale responses carry the x-covey-stale header")
       .required()
       .one_of({"on", "off"});
 }

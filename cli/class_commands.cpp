@@ -88,7 +88,7 @@ void add_class_commands(Command root) {
       .option("--coded", set.coded,
               "use 2+1 erasure coding, which requires 1.5 times the object size and tolerates the "
               "loss of one node")
-      .option("--copies", set.copies, "store three copies (the initial setting)")
+      .option("--copies", set.copies, "store three full copies (the default)")
       .option("--slow", set.slow, "store objects on slow disks, on nodes that have them")
       .option("--fast", set.fast, "turn off --slow; data is not moved back");
   auto& request = root.arguments<api::BucketClass>();
@@ -100,8 +100,8 @@ void add_class_commands(Command root) {
       .option("class", request.storage_class, kClassHelp)
       .required();
   add("pause",
-      "pause erasure coding and tiering on all nodes; data is still moved off a fast disk that is "
-      "filling up",
+      "pause erasure coding and tiering on all nodes; data is still moved off fast disks that are "
+      "nearly full",
       showing(api::kPauseClasses, print_changed_classes))
       .example("covey class pause");
   add("resume", "resume erasure coding and tiering",

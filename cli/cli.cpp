@@ -220,7 +220,8 @@ void add_all_commands(Command root, CLI::App& app, ServeNode serve,
     add(under(kDataTopic));
   for (const CommandFamily& family : features) family.add(under(family.topic));
   under(kProgram)
-      .add("version", "show the version and the highest supported cluster level", run_version)
+      .add("version", "show the version and the highest supported cluster feature level",
+           run_version)
       .json();
   root.add("completion", "print a shell completion script", run_completion, app, words)
       .example("source <(covey completion bash)")
@@ -284,14 +285,14 @@ static void warn_of_unreached_nodes(const Cli& cli) {
   std::fflush(stdout);
   fmt::print(stderr,
              "! the change has not yet reached {}, where the previous permissions may still apply. "
-             "Delivery is retried automatically; see `covey status`\n",
+             "The update is retried automatically; see `covey status`\n",
              names_in(unreached->nodes));
 }
 
 int run_cli(int argc, char** argv, ServeNode serve, const std::vector<CommandFamily>& features) {
   std::set_terminate(end_command);
   Command::Grammar grammar;
-  CLI::App app{"Covey: S3 storage on a few small machines, without a master.", "covey"};
+  CLI::App app{"Covey: peer-to-peer S3 storage for small clusters.", "covey"};
   add_all_commands({grammar, app}, app, serve, features);
   std::vector<std::string> words = with_implied_command({argv, argv + argc});
   std::ranges::reverse(words);  // as the library wants them

@@ -87,8 +87,8 @@ Exit run_image_user_data(const Cli& cli, const UserDataOptions& options) {
   const std::string file = *cloud_config(card);
   cli.json ? print_json_object({{"user_data", file}}) : fmt::print("{}", file);
   fmt::print(stderr,
-             "save this output as `user-data` on the card's first partition; its invitation is "
-             "valid for {}{}\n",
+             "save this output as `user-data` on the first partition of the SD card; the "
+             "invitation it contains is valid for {}{}\n",
              options.expires,
              card.sources.empty()
                  ? ". The image must include the covey package (see deploy/image); otherwise, "
@@ -108,14 +108,14 @@ void add_invite_commands(Command root) {
       .json()
       .option("--expires", expires, "how long the invitation is valid (default: 1h)")
       .option("--to", to,
-              "connect to the new node at this host name or address, if it cannot connect to this "
-              "node");
+              "connect to the new node at this host name or address; use when the new node cannot "
+              "connect to this one");
   auto& card = root.arguments<UserDataOptions>();
   Command user_data =
       root.group("image", "generate files for the SD cards of new machines")
           .add("user-data",
-               "print a cloud-init file for a flashed card, so that the machine joins the cluster "
-               "on first boot",
+               "print a cloud-init file for an SD card, so that the machine joins the cluster on "
+               "first boot",
                run_image_user_data, card)
           .example(
               "covey image user-data --name pi2 --zone attic --ssh-key ~/.ssh/id_ed25519.pub "
@@ -125,8 +125,8 @@ void add_invite_commands(Command root) {
           .required()
           .option("--zone", card.zone, "the zone of the new node")
           .option("--user", card.user,
-                  "the account to create, with sudo and without a password (default: pi, and the "
-                  "default user of the image)")
+                  "the login account to create, with sudo access and no password (default: pi, in "
+                  "addition to the image's default user)")
           .option("--ssh-key", card.ssh_key, "a file of authorized SSH public keys")
           .option("--sources", card.sources,
                   "an apt sources file for the package, as written by `deploy/package repo` "

@@ -206,8 +206,9 @@ Exit join_old_box(const Places& places, const SetupOptions& options, const Invit
   }
   if (way == JoinWay::kDiscard)
     fmt::print(stderr, "{}, which will be discarded along with its access keys\n",
-               old.box.cluster == welcome.cluster ? "this node has a cloned store with no buckets"
-                                                  : "this node has its own empty cluster");
+               old.box.cluster == welcome.cluster
+                   ? "this node has a cloned data directory with no buckets"
+                   : "this node belongs to a separate, empty cluster");
   if (way == JoinWay::kDiscard && !options.yes && !confirmed()) return kExitFailed;
   TRY_STATUS(tell_name(welcome.name, request));
   Joining joining{welcome.secret,

@@ -108,7 +108,7 @@ void print_keys(const std::vector<api::Key>& keys) {
   const bool any_limits = std::ranges::any_of(
       keys, [](const api::Key& key) { return !limits_in_short(key.limits).empty(); });
   TextTable table(
-      {"ACCESS KEY", "NAME", "USER", "MAY CREATE BUCKETS", "CREATED", any_limits ? "NOTES" : ""});
+      {"ACCESS KEY", "NAME", "USER", "CAN CREATE BUCKETS", "CREATED", any_limits ? "NOTES" : ""});
   for (const auto& [access_key, owner, limits] : keys)
     table.add({access_key, owner.name, owner.user_id, owner.create_buckets ? "yes" : "no",
                human_time(owner.created_ms), limits_in_short(limits)});
@@ -119,7 +119,8 @@ void print_key(const api::KeyDetails& details) {
   const auto& [access_key, owner, limits] = details.key;
   fmt::print("access key  {}\nname        {}\nuser        {}\nbuckets     {}\ncreated     {}\n",
              access_key, owner.name, owner.user_id,
-             owner.create_buckets ? "may create" : "may not create", human_time(owner.created_ms));
+             owner.create_buckets ? "creation allowed" : "creation not allowed",
+             human_time(owner.created_ms));
   fmt::print("{}", limits_text(limits));
 }
 

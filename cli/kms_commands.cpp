@@ -33,8 +33,7 @@ Result<api::Count> count_encrypted(const Cli& cli, const std::string& name) {
 std::string older_of(const api::KmsKey& key) {
   if (key.versions < 2) return "";
   const api::Rewrap rewrap = key.rewrap.value_or(api::Rewrap{});
-  if (rewrap.running)
-    return fmt::format("being replaced, {} so far", human_count(rewrap.done, "object"));
+  if (rewrap.running) return fmt::format("rewrapping, {} done", human_count(rewrap.done, "object"));
   if (rewrap.unused_since) return "unused since " + human_time(rewrap.ended_ms);
   return "in use";
 }
@@ -114,19 +113,19 @@ void add_kms_commands(Command root) {
           "covey kms create photos\n"
           "  aws s3 cp cat.jpg s3://pets/ --sse aws:kms --sse-kms-key-id photos")
       .flag_with_value("--external", external,
-                       "protect the key with a key of the same name in the service at kms_url; use "
-                       "--external=NAME for a different name")
+                       "wrap this key with the external KMS key of the same name (see kms_url); "
+                       "use --external=NAME for a different name")
       .json();
   add("import", "import a base64-encoded 32-byte key from standard input", run_kms_import)
       .example("openssl rand -base64 32 | tee safe/photos.key | covey kms import photos")
       .json();
-  kms.add("list", "list all keys, including the cluster's own",
+  kms.add("list", "list all keys, including the built-in cluster key",
           showing(api::kListKmsKeys, print_kms_keys))
       .json();
   add("rotate", "encrypt new objects with a new version of a key; existing objects stay readable",
       run_kms_rotate, rewrap)
       .option("--rewrap", rewrap,
-              "also move existing objects to the new version, without rewriting their data")
+              "also rewrap existing objects with the new key version, without rewriting their data")
       .json();
   add("disable",
       "reject reads and writes of objects encrypted with a key until it is enabled again",

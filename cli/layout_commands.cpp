@@ -99,8 +99,8 @@ void print_node_check(const api::NodeCheck& check) {
   const uint64_t held = check.member->partitions, unverified = check.member->unverified;
   if (held > 0)
     fmt::print(
-        "without this node, {} would be missing one copy, and {} could not tolerate another "
-        "failure\n",
+        "without this node, {} would have one less replica, and {} of them could not tolerate "
+        "another failure\n",
         human_count(held, "partition"), check.member->no_further_failure);
   if (const uint64_t alone = check.member->with_one_copy; alone > 0)
     fmt::print(
@@ -108,10 +108,10 @@ void print_node_check(const api::NodeCheck& check) {
         "arbiter\n",
         human_count(alone, "partition"));
   if (held > unverified)
-    fmt::print("the other copies of {} were verified within the last {} s\n",
+    fmt::print("the other replicas of {} were verified within the last {} s\n",
                human_count(held - unverified, "partition"), check.member->verified_within_s);
   if (unverified > 0)
-    fmt::print("for {}, a copy on another node has not been verified since that node started\n",
+    fmt::print("{}: a replica on another node has not been verified since that node started\n",
                human_count(unverified, "partition"));
   // A sample misses single bad blocks, so the scrub's age is the rest of the evidence.
   for (const api::SampledNode& other : check.others) {
@@ -149,7 +149,7 @@ Exit run_layout_plan(const Cli& cli, const api::LayoutEdit& request) {
   if (cli.json) return print_json(plan), kExitOk;
   for (const std::string& line : plan.what) fmt::print("{}\n", line);
   fmt::print("{} to move, about {}\n\n",
-             human_count(plan.partition_copies_to_move, "partition copy", "partition copies"),
+             human_count(plan.partition_copies_to_move, "partition replica", "partition replicas"),
              human_size(plan.bytes_to_move));
   TextTable table({"NODE", "PARTITIONS IN", "OUT", "BYTES IN", "OUT"});
   for (const api::PlannedMoves& node : plan.nodes)
@@ -181,23 +181,22 @@ void add_change_options(Command command, LayoutOptions& options) {
 
 std::string change_progress(const api::LayoutChange& change) {
   if (!change.progress)
-    return "waiting for the node that coordinates the change; `covey status` shows which nodes are "
-           "online";
+    return "waiting for the coordinator node; `covey status` shows which nodes are online";
   const api::ChangeProgress& progress = *change.progress;
   const uint64_t left = progress.left_ms;
-  std::string line =
-      fmt::format("{} of {} partition copies moved, {} of {}, {} of {} partitions settled{}",
-                  progress.partition_copies_moved, progress.partition_copies_to_move,
-                  human_size(progress.bytes_moved), human_size(progress.bytes_to_move),
-                  progress.partitions_settled, progress.partitions_to_settle,
-                  left > 0 ? fmt::format(", about {} s left", left / 1000 + 1) : "");
+  std::string line = fmt::format(
+      "{} of {} partition replicas moved ({} of {}), {} of {} partitions synchronized{}",
+      progress.partition_copies_moved, progress.partition_copies_to_move,
+      human_size(progress.bytes_moved), human_size(progress.bytes_to_move),
+      progress.partitions_settled, progress.partitions_to_settle,
+      left > 0 ? fmt::format(", about {} s left", left / 1000 + 1) : "");
   std::string nodes;
   for (const api::NodeProgress& node : progress.nodes) {
     const uint64_t copies = node.partitions - node.partitions_done;
     const std::string why = node.away ? "not responding" : node.error;
     if (copies == 0 && why.empty()) continue;
     nodes += fmt::format("{}{} ({}{}{})", nodes.empty() ? "" : ", ", node.name,
-                         copies > 0 ? human_count(copies, "copy", "copies") + " to fetch" : "",
+                         copies > 0 ? human_count(copies, "replica") + " to fetch" : "",
                          copies > 0 && !why.empty() ? "; " : "", why);
   }
   if (!nodes.empty()) line += "; waiting for " + nodes;
@@ -221,7 +220,7 @@ void add_node_commands(Command root) {
       .example("covey node remove node4 node5");
   add_change("drain", "remove running nodes, like `covey node remove`", options.edit.remove)
       .example("covey node drain node4");
-  add_change("add", "add previously removed nodes", options.edit.add);
+  add_change("add", "add previously removed nodes back to the cluster", options.edit.add);
   auto& check = root.arguments<api::ByNode>();
   node.add("check", "check whether a node can be shut down safely; exits with status 0 if it can",
            run_node_check, check)

@@ -12,9 +12,10 @@ void print_local_reads(const api::LocalReads& reads) {
 
 void print_switched_on(const api::LocalReads& /*reads*/) {
   fmt::print(
-      "local reads are on\n  A node that receives reads serves them from its own disk, and writes "
-      "wait for that node.\n  If it fails, writes are delayed by up to 3 s. Do not pause a virtual "
-      "machine with its clock\n  stopped: it could return stale data for 2 s after it resumes.\n");
+      "local reads are on\n  Each node serves reads from its own disk while it holds a read lease, "
+      "and writes wait for it.\n  If such a node fails, writes are delayed by up to 3 s. Do not "
+      "pause a virtual machine in a way\n  that stops its clock: the node could return stale data "
+      "for 2 s after it resumes.\n");
 }
 
 }  // namespace
@@ -28,12 +29,12 @@ void add_local_reads_commands(Command root) {
       .json()
       .example("covey local-reads on");
   group
-      .add("off", "require a quorum for every read (the initial setting)",
+      .add("off", "require a quorum for every read (the default)",
            showing(api::kDisableLocalReads, print_local_reads))
       .json()
       .example("covey local-reads off");
   group
-      .add("show", "show whether local reads are enabled and how much this node benefits",
+      .add("show", "show whether local reads are enabled, with read statistics for this node",
            showing(api::kGetLocalReads, print_local_reads))
       .json()
       .example("covey local-reads show");

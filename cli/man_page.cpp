@@ -68,7 +68,7 @@ std::string title(std::string_view name, int section, std::string_view version) 
 
 std::string man_page(const CommandText& root, std::string_view version) {
   std::string out = title("COVEY", 1, version);
-  out += ".SH NAME\ncovey \\- S3 storage on a few small machines\n";
+  out += ".SH NAME\ncovey \\- peer-to-peer S3 storage for small clusters\n";
   out += ".SH SYNOPSIS\n\\fBcovey\\fR [\\fIOPTIONS\\fR] \\fICOMMAND\\fR\n";
   out += fmt::format(".SH DESCRIPTION\n{}\n", roff(root.help));
   out += ".SH OPTIONS\n" + options_of(root);

@@ -78,8 +78,8 @@ void add_meta_commands(Command root) {
       .example("covey meta rebuild --node && covey serve")
       .json()
       .option("--node", rebuild.node,
-              "use when the other nodes are healthy: this node rejoins in its former place with a "
-              "new ID")
+              "use when the other nodes are healthy: this node rejoins the cluster with a new ID "
+              "and replaces its old entry")
       .option("--cluster", rebuild.cluster,
               "use when most nodes have lost their metadata: restore this node's metadata to its "
               "previous state")

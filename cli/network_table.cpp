@@ -30,7 +30,7 @@ std::string round_trip_text(const std::optional<uint64_t>& us) {
 }  // namespace
 
 void print_network(const api::Network& network) {
-  if (network.pairs.empty()) return fmt::print("this node does not know any other nodes\n");
+  if (network.pairs.empty()) return fmt::print("no other nodes have been discovered\n");
   TextTable table({"SITES", "NODES", "PATH", "ROUND TRIP", "SPEED TO / FROM", "LOSS",
                    "TRAFFIC " + network.month});
   for (const api::NodePair& pair : network.pairs)

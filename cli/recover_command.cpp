@@ -44,13 +44,14 @@ void print_recovery_nodes(const api::RecoveryPlan& plan) {
 
 void print_rollback_losses(const api::RecoveryPlan& plan) {
   fmt::print(
-      "Each partition will continue from its newest data replica. The following will be lost:\n- "
-      "everything written after that replica's backup or snapshot; objects deleted since then will "
-      "reappear\n- earlier writes that the replica had missed, for example while it was offline\n");
+      "Each partition will be recovered from its most recent data replica. The following will be "
+      "lost:\n- everything written after that replica's backup or snapshot; objects deleted since "
+      "then will reappear\n- earlier writes that the replica had missed, for example while it was "
+      "offline\n");
   if (plan.coded)
     fmt::print(
-        "! objects that were written and erasure-coded between two backups, because only one node "
-        "has a part of them; `covey status` will list them\n");
+        "! objects that were written and erasure-coded between two backups, because only one shard "
+        "of each remains; `covey status` will list them\n");
   fmt::print(
       "Nodes with older data will keep their IDs and blocks, and fetch the newer metadata.\n\n");
 }
@@ -66,14 +67,14 @@ void print_recovery_losses(const api::RecoveryPlan& plan) {
         gone, all, (gone * 100 + all - 1) / all);
   if (const uint64_t names = plan.remains.partitions_without_bodies; names > 0)
     fmt::print(
-        "! objects larger than 4 KiB in {} of {} partitions, because only the arbiter remains and "
-        "it stores only their metadata\n",
+        "! objects larger than 4 KiB in {} of {} partitions, because the only remaining replica is "
+        "the arbiter, which stores only metadata\n",
         names, all);
   const uint64_t some = plan.remains.partitions_without_quorum;
   if (some > 0 && plan.coded)
     fmt::print(
-        "! all erasure-coded objects in {} of {} partitions, because the remaining node has only "
-        "half of each object\n",
+        "! all erasure-coded objects in {} of {} partitions, because only one shard of each "
+        "remains\n",
         some, all);
   if (some > 0)
     fmt::print(
@@ -177,8 +178,8 @@ Exit run_recover(const Cli& cli, const RecoverOptions& options) {
     for (const std::string& name : nodes.lost) named += name + " ";
     fmt::print(
         "If any of these nodes is still running, perhaps at another address, you may be able to "
-        "avoid this loss; see `next` in `covey status`.\nOnly if they are permanently lost, run: "
-        "covey recover {}--accept-loss\n",
+        "avoid this loss; follow the steps shown by `covey status`.\nIf they are permanently lost, "
+        "run: covey recover {}--accept-loss\n",
         named);
     return kExitOk;
   }
@@ -197,9 +198,9 @@ Exit run_recover(const Cli& cli, const RecoverOptions& options) {
 void add_recover_command(Command root) {
   auto& options = root.arguments<RecoverOptions>();
   root.add("recover",
-           "as a last resort, continue with the remaining nodes after most nodes are permanently "
-           "lost, or from the newest node after several were restored from backups. Without "
-           "--accept-loss, only show what would be lost",
+           "recover the cluster as a last resort, after most nodes have been permanently lost or "
+           "several have been restored from backups. Without --accept-loss, only show what would "
+           "be lost",
            run_recover, options)
       .example("covey recover --read-only\n  covey recover node2 node3")
       .json()
@@ -208,9 +209,9 @@ void add_recover_command(Command root) {
               "serve reads on this node from the remaining copies until enough nodes return; no "
               "data is discarded")
       .excludes("node")
-      .option(
-          "--accept-loss", options.accept_loss,
-          "continue, and abandon data that was stored only on the lost nodes or after the backups");
+      .option("--accept-loss", options.accept_loss,
+              "perform the recovery, discarding data that exists only on the lost nodes or was "
+              "written after the backups");
 }
 
 }  // namespace covey

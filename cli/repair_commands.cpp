@@ -17,9 +17,9 @@ void print_losses(const api::Repair& repair) {
   const uint64_t count = repair.lost_objects, named = repair.lost.size();
   if (count == 0) return;
   fmt::print(
-      "\n! the following objects contain data for which no node has an intact copy. Bring back a "
-      "node or disk that stored them.\n  Otherwise, restore them from a backup or delete them; "
-      "they are then removed from this list automatically.\n");
+      "\n! the following objects have no intact copy on any node. If possible, reconnect a node or "
+      "disk that stored them.\n  Otherwise, restore the objects from a backup or delete them, "
+      "which removes them from this list.\n");
   TextTable table({"BUCKET", "KEY", "DETECTED"});
   for (const api::LostObject& one : repair.lost)
     table.add({one.bucket, one.key, human_time(one.since_ms)});

@@ -13,7 +13,7 @@ constexpr int kRotationPollMicros = 200'000;
 constexpr const char* kAfterTheft =
     R"(Rotation does not change the credentials that the old secret protected.
 If a node or the secret was stolen, replace them when the rotation is done:
-  all access keys, including root      covey key list; give each new key the limits of the old one
+  all access keys, including root      covey key list; give each new key the same restrictions
   all sessions                         covey secret end-sessions
   encryption keys                      covey kms list; covey kms rotate NAME --rewrap
   keys for other stores                covey link status; covey import status
@@ -67,10 +67,10 @@ void print_secret_confirmed(const api::Empty&) {
 Exit run_secret_confirm(const Cli& cli, const std::string& path) {
   TRY(const Config config, cli.config());
   if (shares_disk_with_secret(path, config))
-    return usage_error(
-        fmt::format("this backup is on the same file system as {} and would be lost with it. Move "
-                    "it to another disk, or run this command without a file and paste the secret",
-                    config.secret_file));
+    return usage_error(fmt::format(
+        "the backup is on the same file system as {}, so a disk failure would destroy both. Move "
+        "the backup to another disk, or run this command without a file and paste the secret",
+        config.secret_file));
   const Result<std::string> copy =
       path.empty() ? secret_from_stdin("cluster secret") : secret_file("the backup", path);
   if (!copy) return usage_error(copy.error().message);

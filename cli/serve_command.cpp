@@ -318,8 +318,8 @@ Exit serve_folder(const Cli& cli, ServeOptions options, ServeNode serve) {
   TRY_STATUS(repair_secret_copy(from.bootstrap.shared_secret, config));
   if (options.as_minio && !config.ignore_acls)
     fmt::print(stderr,
-               "! unlike MinIO, this store lets ACLs such as public-read grant access; see "
-               "ignore_acls in docs/reference/settings.md\n");
+               "! unlike in MinIO, ACLs such as public-read grant access; see ignore_acls in "
+               "docs/reference/settings.md\n");
   story.reset();
   std::fflush(stdout);
   return serve(config, &from.bootstrap);

@@ -165,9 +165,7 @@ Status write_setup(const Places& places, const SetupOptions& options, const Clus
   }
   fmt::print("wrote {} and the cluster secret file {}\n", places.config, places.secret);
   if (options.role.arbiter)
-    fmt::print(
-        "this node is an arbiter; the cluster stores two copies of each object, on the data "
-        "nodes\n");
+    fmt::print("this node is an arbiter; each object is stored as two copies on the data nodes\n");
   warn_of_folders(*checked, prepared);
   return {};
 }
@@ -209,15 +207,17 @@ void add_setup_commands(Command root, ServeNode serve_node) {
       .option("--listen", options.listen,
               "wait for a connection from the node where `covey invite --to` was run")
       .option("--yes", options.yes,
-              "discard this node's own cluster without confirmation if it is empty");
+              "if this node belongs to a separate, empty cluster, discard that cluster without "
+              "confirmation");
   for (Command command : {init, join})
     command
-        .option("--serve", options.serve, "run the node afterwards, or start the packaged service")
+        .option("--serve", options.serve,
+                "start the node after setup, in the foreground or as the packaged systemd service")
         .option("--data-dir", options.data_dirs,
                 "a data directory, such as /mnt/usb/covey on another disk (repeatable)");
   join.option("token", options.token, "the invitation printed by `covey invite`").required();
   root.add("prepare",
-           "give the packaged service access to the directories in covey.toml; run as root after "
+           "give the systemd service access to the directories in covey.toml; run as root after "
            "changing them",
            run_prepare)
       .json_after([](const Cli& cli) { return print_setup(find_config(cli.config_file)); });

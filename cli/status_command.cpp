@@ -13,7 +13,7 @@ namespace {
 std::string job_state(const api::Job& job) {
   if (job.paused) return "paused";
   if (job.running) return "running";
-  return "idle, every " + human_span(job.pause_ms);
+  return "idle, runs every " + human_span(job.pause_ms);
 }
 
 std::string progress_of(const api::Job& job) {

@@ -59,7 +59,7 @@ void add_capacity(const api::ClusterStatus& status, const api::Room& room, bool 
   // Partitions are spread evenly to a few percent only, so a small gain is none.
   if (!more || more->bytes <= room.bytes + room.bytes / 20) return;
   if (!verbose && room.free_bytes >= room.bytes / 3) return;
-  facts.push_back({"Capacity", fmt::format("another node with {}{} would raise the total to {}",
+  facts.push_back({"Capacity", fmt::format("adding a node with {}{} would increase the total to {}",
                                            human_size(more->capacity_bytes),
                                            more->zone.empty() ? "" : " in zone " + more->zone,
                                            human_size(more->bytes))});
@@ -76,7 +76,7 @@ std::string reduced_text(const api::ClusterStatus& status, const api::LayoutSumm
   const std::string copies = human_count(layout.object_copies, "copy", "copies");
   // Replicas that have not checked their blocks yet probably have them, so zero would be a guess.
   if (reduced.upper_bound && reduced.fewest_copies == 0)
-    return fmt::format("{} configured; no complete copy is confirmed for up to {}", copies, amount);
+    return fmt::format("{} configured; up to {} has not been verified yet", copies, amount);
   const bool is_coded_at_risk = status.coding.sums.at_risk_bytes > 0;
   return fmt::format("reduced to {} of {} for {} {}{}", reduced.fewest_copies, copies,
                      reduced.upper_bound ? "up to" : "about", amount,
@@ -128,10 +128,11 @@ std::string arbiter_text(const api::Arbiter& arbiter) {
   std::string text = fmt::format("{} can buffer {} of writes while a data node is down",
                                  arbiter.name, human_size(arbiter.room_bytes));
   if (arbiter.lasts_s)
-    text += fmt::format(" (about {} at the last day's rate of {} per hour)",
+    text += fmt::format(" (about {} at the recent average of {} per hour)",
                         human_span(static_cast<int64_t>(*arbiter.lasts_s) * 1000),
                         human_size(arbiter.written_bytes_per_hour));
-  if (arbiter.block_bytes > 0) text += "; " + human_size(arbiter.block_bytes) + " is buffered now";
+  if (arbiter.block_bytes > 0)
+    text += "; " + human_size(arbiter.block_bytes) + " currently buffered";
   return text;
 }
 
@@ -148,10 +149,10 @@ void add_coding(const api::Coding& coding, StatusFacts& facts) {
     add("pending conversion to full copies will use " + human_size(sums.to_undo_bytes));
   const uint64_t more = sums.codable_bytes - std::min(sums.codable_bytes, sums.to_free_bytes);
   if (more >= kWorthCodingBytes)
-    add(fmt::format(
-        "erasure coding all storage classes would free {}, but losing two nodes would then destroy "
-        "up to {}: covey class --help",
-        human_size(more), human_size(coding.two_boxes_then_bytes)));
+    add(
+        fmt::format("enabling erasure coding for all storage classes would free {}, but losing two "
+                    "nodes would then destroy up to {}; see `covey class --help`",
+                    human_size(more), human_size(coding.two_boxes_then_bytes)));
 }
 
 void add_tiers(const api::ClusterStatus& status, StatusFacts& facts) {

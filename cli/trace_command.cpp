@@ -63,7 +63,7 @@ class Watch {
     for (;;) {
       const auto reply = ask_node(config_, api::kTrace, request);
       if (!reply && !silent) say(name, "cannot be traced: " + reply.error().message);
-      if (reply && silent) say(name, "is being traced again");
+      if (reply && silent) say(name, "is responding again; tracing has resumed");
       silent = !reply;
       if (reply)
         print(name, parse_json(reply->text));

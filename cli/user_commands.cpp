@@ -18,7 +18,7 @@ void print_user(const api::User& user) {
 
 void print_users(const std::vector<api::User>& users) {
   TextTable table(
-      {"NAME", "USER", "KEYS", "MAY CREATE BUCKETS", "BUCKETS", "OBJECTS", "SIZE", "QUOTA"});
+      {"NAME", "USER", "KEYS", "CAN CREATE BUCKETS", "BUCKETS", "OBJECTS", "SIZE", "QUOTA"});
   std::string footnote;
   for (const api::User& user : users) {
     const UsageCells held = usage_cells(user.usage, footnote);

@@ -79,7 +79,7 @@ std::vector<Problem> LiveConfig::problems() const {
     Problem problem;
     problem.kind = "settings-wrong", problem.node = config_.name;
     problem.what = fmt::format("node {} has invalid settings: {}", config_.name, wrong_);
-    problem.over = "node " + config_.name + " has valid settings again";
+    problem.over = "node " + config_.name + " now has valid settings";
     problem.means =
         "the node is still running with its previous settings, but would fail to start with the "
         "new ones";

@@ -176,8 +176,8 @@ std::vector<Setting> node_settings() {
        "its own zone.",
        "a name with up to 63 letters, digits, '-', '_' or '.'", text(&Config::zone, valid_name)},
       {"role", by_default(R"("data")"), kRestart,
-       "An arbiter votes, and stores objects only while a data node is down. A gateway only serves "
-       "S3. See docs/operate/roles.md.",
+       "The node's role. An arbiter takes part in quorums but stores objects only while a data "
+       "node is down. A gateway only serves S3 requests. See docs/operate/roles.md.",
        "\"data\", \"arbiter\" or \"gateway\"", parsed(&Config::role, parse_role)},
       {"secret_file", by_default(R"("secret")"), kRestart,
        "The secret shared by all nodes. Anyone who has it can join the cluster.",
@@ -194,8 +194,8 @@ std::vector<Setting> node_settings() {
        "a size of at least 64MiB, such as \"256MiB\"",
        size(&Config::memory_cap_bytes, kMemoryCapBytesMin)},
       {"gateway_loops", for_example("0"), kRestart,
-       "The number of additional threads that serve S3 connections. Defaults to none with fewer "
-       "than 8 cores, otherwise one per 4 cores, up to 8.",
+       "The number of additional threads that serve S3 connections. Defaults to 0 on machines with "
+       "fewer than 8 cores, otherwise to one per 4 cores, up to 8.",
        "a number from 0 to 64, such as 4", count(&Config::gateway_loops, 0, 64)},
   };
 }
@@ -283,8 +283,8 @@ std::vector<Setting> network_settings() {
        "How much network delay the failure detector tolerates.", "\"lan\", \"wan\" or \"edge\"",
        one_of(&Config::gossip_profile, {"lan", "wan", "edge"})},
       {"repair_bandwidth", by_default(R"("unlimited")"), kReload,
-       "The bandwidth limit for repairs and third copies on this node's network link, in each "
-       "direction. See docs/operate/multi-site.md.",
+       "The maximum transfer rate, in each direction, for repairs and background replication on "
+       "this node. See docs/operate/multi-site.md.",
        "a rate of at least 256kbit in bits or bytes per second, such as \"5Mbit\" or \"2MB\", or "
        "\"unlimited\"",
        parsed(&Config::repair_bandwidth, parse_repair_bandwidth)},
@@ -333,8 +333,8 @@ std::vector<Setting> s3_settings() {
        "caller's own permissions. `covey server` sets this for a new store.",
        "true or false", boolean(&Config::any_role)},
       {"cors_origins", by_default("[]"), kRestart,
-       "Web origins that may use buckets without CORS rules. Each may contain one `*`. `covey "
-       "server` allows all origins for a new store.",
+       "The web origins allowed to access buckets that have no CORS rules. Each may contain one "
+       "`*`. `covey server` allows all origins for a new store.",
        "a list of up to 256 origins, such as [\"https://app.example.net\"]",
        texts(&Config::cors_origins, 0, 256, any_path)},
       {"s3_domain", for_example(R"("s3.example.net")"), kRestart,
@@ -357,8 +357,8 @@ std::vector<Setting> s3_settings() {
        "Incomplete multipart uploads are aborted after this time.",
        "a duration of at least one hour, such as \"7d\"", duration(&Config::upload_expiry, 1h)},
       {"event_backlog", by_default(R"("1GiB")"), kReload,
-       "The maximum metadata space for undelivered events. Above this limit, the oldest events are "
-       "lost.",
+       "The maximum size of the backlog of undelivered events. Above this limit, the oldest events "
+       "are dropped.",
        "a size of at least 1MiB, such as \"1GiB\"", size(&Config::event_backlog_bytes, 1ull << 20)},
       {"lifecycle_day", by_default(R"("24h")"), kRestart,
        "The length of a day in lifecycle rules. Intended for tests.",
@@ -376,8 +376,8 @@ std::vector<Setting> encryption_settings() {
        "bucket requests it)",
        one_of(&Config::encryption, {"auto", "aes-256-gcm", "xchacha20-poly1305", "off"})},
       {"encrypt_folders", by_default("false"), kRestart,
-       "Have the kernel encrypt meta_dir and data_dirs, including names. Set this before the first "
-       "start.",
+       "Use file system encryption for meta_dir and data_dirs, including file names. Set this "
+       "before the first start.",
        "true or false", boolean(&Config::encrypt_folders)},
       {"kms_url", for_example(R"("https://vault.example.net:8200/v1/transit")"), kRestart,
        "The key management service that decrypts keys created with `covey kms create --external`. "
@@ -394,10 +394,11 @@ std::vector<Setting> encryption_settings() {
       {"kms_key", for_example(R"("kms.key")"), kRestart, "The private key for kms_certificate.",
        "a PEM file", text(&Config::kms_key, any_path)},
       {"kms_ca", for_example(R"("kms-ca.crt")"), kRestart,
-       "The CA that issued the service's certificate, if the system does not already trust it.",
+       "The CA certificate for the key management service, if the system does not already trust "
+       "its issuer.",
        "a PEM file", text(&Config::kms_ca, any_path)},
       {"kms_cache", by_default(R"("5m")"), kRestart,
-       "How long a decrypted key remains usable while the service is unreachable.",
+       "How long a decrypted key remains usable while the key management service is unreachable.",
        "a duration between one second and one day, such as \"5m\"",
        duration(&Config::kms_cache, 1s, 24h)},
   };

@@ -109,7 +109,7 @@ std::vector<api::BenchUse> bottlenecks(const std::string& gateway, const api::Be
     // Pieces are late on a busy box, too, and then every line looks slow.
     if (!now.slow_line_nodes.empty() && !lacks_cpu)
       uses.add_busy("network", now.node, now.slow_line_busy_s / seconds,
-                    fmt::format("the link to {} carried {} and was", now.slow_line_nodes,
+                    fmt::format("the link to {} ran at {} and was", now.slow_line_nodes,
                                 bandwidth_text(now.slow_line_bytes_per_second)));
     // TLS between nodes has a cipher of about the same speed.
     double bytes = traffic_of(now.node, before.network, after.network);
@@ -118,7 +118,7 @@ std::vector<api::BenchUse> bottlenecks(const std::string& gateway, const api::Be
     const double cipher_s = bytes / static_cast<double>(now.cipher_bytes_per_second);
     const double share = cipher_s / seconds / static_cast<double>(now.processors);
     uses.add("cipher", now.node, share, lacks_cpu && share >= kLargePartFrom,
-             fmt::format("{} runs at {}/s and used about", now.cipher,
+             fmt::format("{} ran at {}/s and used about", now.cipher,
                          human_size(now.cipher_bytes_per_second)),
              "of the CPU time");
   }

@@ -158,13 +158,13 @@ bool full_disk_ends_node(const Config& config, Notes& notes) {
   if (path.empty()) return false;
   const Mount mount = mount_of(standing(path));
   const bool always = copy_on_write_at(standing(path)) == CopyOnWrite::kAlways;
-  notes.warning(fmt::format("{} is stored copy-on-write on {}; if the disk fills up, the node "
-                            "exits and cannot start until space is freed",
+  notes.warning(fmt::format("{} uses copy-on-write on {}; if the disk fills up, the node exits and "
+                            "cannot start until space is freed",
                             path, mount.type),
                 always ? "put `meta_dir` and the first data directory on ext4 or XFS, or keep "
                          "space free by deleting snapshots and lowering `disk_warning`"
                        : "make sure there is enough free space for a copy of the file, then "
-                         "restart Covey to rewrite it");
+                         "restart Covey, which will rewrite the file");
   return true;
 }
 

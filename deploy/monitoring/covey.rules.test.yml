@@ -54,7 +54,7 @@ tests:
         exp_alerts:
           - exp_labels: {bucket: photos, severity: critical}
             exp_annotations:
-              summary: Data is missing on every node for some objects in bucket photos.
+              summary: No node has an intact copy of some objects in bucket photos.
               run: covey repair status
   - name: CoveyErrors
     interval: 1m
@@ -307,7 +307,7 @@ tests:
         exp_alerts:
           - exp_labels: {node: pi2, severity: warning}
             exp_annotations:
-              summary: The metadata of node pi2 has no up-to-date copy to rebuild from.
+              summary: Node pi2 has no up-to-date metadata backup.
               run: "on pi2: covey meta snapshot"
   - name: CoveySnapshotOld
     interval: 1m
@@ -417,7 +417,7 @@ tests:
         exp_alerts:
           - exp_labels: {kind: import-failing, severity: warning}
             exp_annotations:
-              summary: "The import from another store needs attention: import-failing."
+              summary: "The data import needs attention: import-failing."
               run: covey import status
       - {eval_time: 60m, alertname: CoveyProblem}
   - name: CoveyQuota

@@ -32,7 +32,7 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: Data is missing on every node for some objects{{ with $labels.bucket }} in bucket {{ . }}{{ end }}.
+          summary: No node has an intact copy of some objects{{ with $labels.bucket }} in bucket {{ . }}{{ end }}.
           run: covey repair status
       - alert: CoveyErrors
         expr: |
@@ -167,7 +167,7 @@ groups:
         for: 1h
         labels: {severity: warning}
         annotations:
-          summary: The metadata of node {{ $labels.node }} has no up-to-date copy to rebuild from.
+          summary: Node {{ $labels.node }} has no up-to-date metadata backup.
           run: "on {{ $labels.node }}: covey meta snapshot"
       - alert: CoveySnapshotOld  # three times the default of snapshot_interval
         expr: time() - covey_metadata_snapshot_timestamp_seconds > 3 * 24 * 3600
@@ -228,7 +228,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "The import from another store needs attention: {{ $labels.kind }}."
+          summary: "The data import needs attention: {{ $labels.kind }}."
           run: covey import status
 
       # ---- decisions

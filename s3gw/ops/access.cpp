@@ -54,7 +54,8 @@ static Status check(const Terms& terms, const Identity& who, const BucketState& 
   if (!bucket.settings.contains("requestPayment")) return {};
   if (!who.anonymous && (who.user_id == bucket.owner || terms.pays)) return {};
   return fail(ErrorCode::kDenied,
-              "this is a Requester Pays bucket; the request must be signed and accept the charges");
+              "this is a Requester Pays bucket; the request must be signed and include "
+              "x-amz-request-payer");
 }
 
 // All of it asked again when the bucket changes on the way. It owns what it needs: a store may ask

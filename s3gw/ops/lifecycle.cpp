@@ -389,10 +389,9 @@ void write_rule(XmlWriter& xml, const LifecycleRule& rule) {
 
 Result<std::optional<std::string>> parse_lifecycle(SettingPut& put, const XmlNode& document) {
   if (put.bucket.consistency == Consistency::kAvailable)
-    return s3_error(
-        S3Code::kNotImplemented,
-        "Lifecycle rules require a bucket with strong consistency. This bucket uses 'available' "
-        "consistency, so its sites accept writes while disconnected from each other.");
+    return s3_error(S3Code::kNotImplemented,
+                    "Lifecycle rules require a bucket with strong consistency. This bucket uses "
+                    "'available' consistency.");
   if (document.children.empty() || document.children.size() > kRulesMax)
     return malformed_xml("LifecycleConfiguration must contain 1 to 1000 Rule elements.");
   Lifecycle lifecycle;

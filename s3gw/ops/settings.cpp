@@ -128,9 +128,10 @@ static Kept parse_versioning(SettingPut& put, const XmlNode& root) {
   if (!status) return s3_error(S3Code::kIllegalVersioningConfigurationException);
   if (!versioning_named(status->text)) return malformed_xml("Status must be Enabled or Suspended.");
   if (put.bucket.consistency == Consistency::kAvailable)
-    return s3_error(S3Code::kNotImplemented,
-                    "Versioning requires a bucket with strong consistency. This bucket uses "
-                    "'available' consistency, which uses versions to preserve conflicting writes.");
+    return s3_error(
+        S3Code::kNotImplemented,
+        "Versioning requires a bucket with strong consistency. This bucket uses 'available' "
+        "consistency, in which versions are reserved for conflicting writes.");
   if (put.bucket.lock.enabled && status->text != versioning_name(Versioning::kEnabled))
     return s3_error(S3Code::kInvalidBucketState,
                     "An Object Lock configuration is present on this bucket, so the versioning "

@@ -63,9 +63,9 @@ def test_a_full_btrfs(new_cluster):
     forget_exemption(meta, "meta.mdb")
     forget_exemption(journal, "journal-")
     assert not any(exempt(journal).values())
-    warning = "is stored copy-on-write on btrfs"
+    warning = "uses copy-on-write on btrfs"
     said = unwrapped(made.covey(1, "doctor").stdout)
-    assert warning in said and "restart Covey to rewrite it" in said, said
+    assert warning in said and "restart Covey, which will rewrite the file" in said, said
     made.start(1)
     made.wait_healthy()
     assert all(exempt(journal).values()) and exempt(meta)["meta.mdb"], (exempt(journal), exempt(meta))

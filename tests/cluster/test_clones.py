@@ -67,7 +67,7 @@ def test_a_running_clone_without_buckets_joins_under_a_new_id(original, clone):
     copy = clone("pi1").start()
     assert "nothing to do" in join(original, original).stdout
     joined = join(copy, original)
-    assert joined.returncode == 0 and "cloned store" in joined.stderr, joined
+    assert joined.returncode == 0 and "cloned data directory" in joined.stderr, joined
     wait_for_members(original, ["pi1", "pi1-2"])
 
 

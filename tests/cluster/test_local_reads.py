@@ -138,7 +138,7 @@ def test_a_site_that_is_cut_off_reads_its_own_copy_where_the_bucket_allows_it(cl
     for bucket in ("registry", "locks"):
         served(writer.create_bucket, Bucket=bucket)
         reader.put_object(Bucket=bucket, Key="key", Body=BLOCK)
-    assert "serves its own copy" in succeeds(cluster, "bucket", "stale-reads", "registry", "on")
+    assert "serves its local copy" in succeeds(cluster, "bucket", "stale-reads", "registry", "on")
     wait_until("it has all copies", lambda: cluster.covey(1, "node", "check", "node1").returncode == 0)
     assert answer(reader.get_object, Bucket="registry", Key="key") == (200, None)
     assert cluster.covey(3, "bucket", "list").returncode == 0  # status knows the setting from here on

@@ -156,7 +156,7 @@ def test_trace_shows_requests_of_all_nodes(cluster, bucket):
         wait_until("it says that one is silent", lambda: "cannot be traced" in trace.text())
         show(2, "seen-later")
         cluster.start(3)
-        wait_until("it says that it is back", lambda: "is being traced again" in trace.text())
+        wait_until("it says that it is back", lambda: "tracing has resumed" in trace.text())
         show(3, "seen-again")
 
 

@@ -22,7 +22,7 @@
         dest: "{{ target }}/{{ inventory_hostname }}.toml"
         flat: true
 
-- name: Back up the cluster secret and the lists
+- name: Back up the cluster secret and the resource listings
   hosts: covey[0]
   become: true
   gather_facts: false
@@ -49,7 +49,7 @@
       changed_when: false
       check_mode: false
 
-    - name: Write the lists
+    - name: Save the listings
       ansible.builtin.copy:
         dest: "{{ target }}/{{ item.item | split | first }}.json"
         content: "{{ item.stdout }}\n"

@@ -14,12 +14,12 @@
       ansible.builtin.debug:
         msg: "{{ rotation.stdout_lines | last }}"
 
-- name: Update the saved directory keys
+- name: Update the saved directory encryption keys
   hosts: covey
   become: true
   gather_facts: false
   tasks:
-    - name: Save the directory keys, now encrypted with the new secret
+    - name: Save the re-encrypted directory keys
       ansible.builtin.include_role:
         name: covey
         tasks_from: keep-folder-key

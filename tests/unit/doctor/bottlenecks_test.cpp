@@ -62,7 +62,7 @@ TEST_CASE("the cipher is a limit only where the processors are busy") {
   t.box(0).cpu_s = 1 + 40;
   EXPECT(t.limits() ==
          "processor of a: the node used 100% of the CPU capacity; overall, the CPUs were busy 100"
-         "% of the time. cipher of a: aes-256-gcm runs at 28.6 MiB/s and used about 50% of the "
+         "% of the time. cipher of a: aes-256-gcm ran at 28.6 MiB/s and used about 50% of the "
          "CPU time. ");
   t.before.network.pairs[0].b.way = "unknown";  // its traffic of the month was not told then
   EXPECT(t.limits().find("cipher") == std::string::npos);
@@ -87,7 +87,7 @@ TEST_CASE("a round trip is a limit, unless requests are faster or far slower") {
 TEST_CASE("a slow line is no limit where the processors are busy") {
   TwoLoadedBoxes t;
   t.box(0).slow_line_nodes = "b", t.box(0).slow_line_busy_s = 10;
-  EXPECT(t.limits().starts_with("network of a: the link to b carried"));
+  EXPECT(t.limits().starts_with("network of a: the link to b ran at"));
   t.box(0).box_busy_ticks = 4000;
   EXPECT(t.limits() ==
          "processor of a: the node used 2% of the CPU capacity; overall, the CPUs were busy 100% "

@@ -8,6 +8,6 @@
   changed_when: true
   listen: Restart journald
 
-- name: Reload systemd's own settings
+- name: Reload the systemd manager configuration
   ansible.builtin.systemd_service:
     daemon_reexec: true

@@ -55,7 +55,7 @@
       diff: false
 
     # The copies have flat names, so that no path such as ../secrets/key leaves the private folder.
-    - name: Point the cluster file to the copies
+    - name: Update the paths in the cluster file
       ansible.builtin.replace:
         path: "{{ covey_apply_folder.path }}/{{ covey_cluster_file | basename }}"
         regexp: (\{\s*(?i:file)\s*=\s*["']){{ item | regex_escape }}(?=["'])

@@ -68,5 +68,5 @@
       [Manager]
       RuntimeWatchdogSec={{ covey_watchdog }}
     mode: "0644"
-  notify: Reload systemd's own settings
+  notify: Reload the systemd manager configuration
   when: covey_watchdog | length > 0

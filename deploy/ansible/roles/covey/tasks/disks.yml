@@ -12,7 +12,7 @@
   failed_when: covey_blkid.stdout_lines | default([]) | length > 1
   check_mode: false
 
-- name: Format the disks that were not found
+- name: Format the disks that have no file system
   ansible.builtin.include_tasks: format.yml
   loop: "{{ covey_blkid.results | rejectattr('stdout') | map(attribute='covey_disk') }}"
   loop_control: *disk

@@ -13,7 +13,7 @@
   register: covey_secret_anywhere
   when: covey_founder == inventory_hostname
 
-- name: Fail if a cluster may exist on unreachable nodes
+- name: Fail if unreachable nodes might already form a cluster
   ansible.builtin.assert:
     that: covey_cluster_exists or covey_silent | length == 0
     fail_msg: >-

@@ -16,7 +16,7 @@
       Run `covey status` and `systemctl status covey` on those nodes.
     quiet: true
 
-- name: Get an invitation
+- name: Create an invitation
   ansible.builtin.command: covey invite --expires 10m --json
   delegate_to: "{{ covey_host }}"
   register: covey_invitation
@@ -30,7 +30,7 @@
   no_log: true
 
 # The disk of a lost box is readable with the key that it had.
-- name: Restore the directory key if one was saved
+- name: Restore the directory encryption key if one was saved
   ansible.builtin.copy:
     src: "{{ covey_folder_key }}"
     dest: /etc/covey/secret.folders

@@ -63,7 +63,7 @@
   ansible.builtin.include_tasks: healthy.yml
   when: not ansible_check_mode
 
-- name: Configure seeds on the nodes that have none
+- name: Configure the seed nodes if none are set
   ansible.builtin.include_tasks: seeds.yml
   when: not ansible_check_mode and covey_seeds | length > 0 and not covey_has_seeds
 
@@ -72,6 +72,6 @@
   when: not ansible_check_mode
 
 # Ansible does not sync what it writes. Whoever pulls the plug after the playbook would find these files empty.
-- name: Flush the settings to disk
+- name: Flush the configuration files to disk
   ansible.builtin.command: sync --file-system /etc
   changed_when: false

@@ -3,10 +3,10 @@
   ansible.builtin.include_tasks: tls.yml
   when: covey_tls_certificate | length > 0
 
-- name: Write the settings
+- name: Write the configuration file
   ansible.builtin.include_tasks: settings.yml
 
-- name: Configure the service for its disks
+- name: Give the service access to the data directories
   ansible.builtin.shell:
     cmd: |
       units() { cat /etc/systemd/system/covey.service.d/* /etc/systemd/system/covey-disk-return.service 2>/dev/null || true; }
@@ -50,7 +50,7 @@
   failed_when: false
   when: not ansible_check_mode
 
-- name: Save the directory key
+- name: Save the directory encryption key
   ansible.builtin.include_tasks: keep-folder-key.yml
   when: covey_encrypts and not ansible_check_mode
 

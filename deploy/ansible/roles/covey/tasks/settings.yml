@@ -1,4 +1,4 @@
-- name: Read the current settings
+- name: Read the current configuration file
   ansible.builtin.command: cat /etc/covey/covey.toml
   register: covey_before
   changed_when: false
@@ -6,7 +6,7 @@
   check_mode: false
 
 # A box with seeds never founds a cluster, so the one that does gets them when the others are there.
-- name: Write the settings
+- name: Write the configuration file
   ansible.builtin.template:
     src: covey.toml.j2
     dest: /etc/covey/covey.toml

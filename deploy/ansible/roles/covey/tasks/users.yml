@@ -28,7 +28,7 @@
   become: false
 
 # A name with another port may be a proxy's, and keeps its scheme.
-- name: Switch named endpoints to TLS
+- name: Switch host name endpoints to HTTPS
   ansible.builtin.replace:
     path: "{{ item }}"
     regexp: "^AWS_ENDPOINT_URL=http://(?=[^/:]+:{{ covey_s3_port }}/?$)"

@@ -55,6 +55,6 @@
   when: not ansible_check_mode
 
 # Ansible does not sync what it writes. Whoever pulls the plug after the playbook would find these files empty.
-- name: Flush the settings to disk
+- name: Flush the configuration files to disk
   ansible.builtin.command: sync --file-system /etc
   changed_when: false
