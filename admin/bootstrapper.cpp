@@ -5,7 +5,6 @@
 #include <algorithm>
 #include <cstdio>
 
-#include "admin/policies_api.h"
 #include "base/async/backoff.h"
 #include "base/core/log.h"
 #include "peer/identity/private_file.h"
@@ -49,7 +48,7 @@ Task<Status> Bootstrapper::make_first_key() {
   if (!keys.list().empty()) co_return Status();
   AccessKey key = KeyUsers::generate(kRootName, clock_.wall_now());
   if (wanted_.minio_default) key.access_key = key.secret_key = kMinioDefaultKey;
-  const Status stored = co_await keys.put(key, soon());
+  const Status stored = co_await accounts_.create_key(key, soon());
   root_ = keys.find(key.access_key);  // a write that failed may stand here, and reach the others
   if (!root_) co_return stored;
   // At once: a start that fails later must not take the secret with it.
@@ -85,22 +84,13 @@ Task<Status> Bootstrapper::set_root_key(Note before) {
   }
   key.access_key = wanted_.access_key, key.secret_key = wanted_.secret_key;
   if (!known) {
-    if (before.access_key == key.access_key) {  // the sessions of the deleted key must not revive
-      CO_TRY_STATUS(
-          co_await revoke_sessions(accounts_.policies(), key.user_id, clock_.wall_now(), soon()));
-    }
-    CO_TRY_STATUS(co_await keys.put(key, soon()));
+    CO_TRY_STATUS(co_await accounts_.create_key(key, soon()));
   } else if (known->secret_key != key.secret_key) {
-    CO_TRY_STATUS(
-        co_await revoke_sessions(accounts_.policies(), key.user_id, clock_.wall_now(), soon()));
-    key = keys.find(key.access_key).value_or(key);  // it may have changed meanwhile
-    key.secret_key = wanted_.secret_key;
-    CO_TRY_STATUS(co_await keys.change(key, soon()));
-    log_info("the root key {} has a new secret, and the root's sessions have ended",
-             key.access_key);
+    CO_TRY_STATUS(co_await accounts_.change_key(key, soon()));
+    log_info("changed the secret of root key {} and ended its sessions", key.access_key);
   }
   if (!replaced || before.generated || before.access_key == key.access_key) co_return Status();
-  CO_TRY_STATUS(co_await keys.remove(before.access_key, soon()));
+  CO_TRY_STATUS(co_await accounts_.delete_key(before.access_key, soon()));
   log_info("the root key is {} now, and {} is deleted", key.access_key, before.access_key);
   co_return Status();
 }
@@ -129,8 +119,7 @@ Task<Status> Bootstrapper::settle_rest() {
   const auto policies = root_ ? accounts_.policies().of(root_->user_id) : nullptr;
   if (root_ && (!policies || (policies->size() == 1 && policies->contains(kRevocationPolicy)))) {
     const std::string document(ready_made_policy(kRootPolicyName));
-    CO_TRY_STATUS(
-        co_await accounts_.policies().put(root_->user_id, kRootPolicyName, document, soon()));
+    CO_TRY_STATUS(co_await accounts_.put_policy(root_->user_id, kRootPolicyName, document, soon()));
     log_info("the user of the root key {} gets the policy {}", root_->access_key, kRootPolicyName);
   }
   for (const std::string& name : wanted_.buckets) {

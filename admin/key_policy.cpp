@@ -3,7 +3,7 @@
 #include "report/json.h"
 #include "s3gw/ops/names.h"
 #include "store/iam/ready_made.h"
-#include "store/policy/policy.h"
+#include "store/objects/users/user_policies.h"
 
 namespace covey {
 
@@ -35,8 +35,7 @@ Result<std::string> key_policy(const std::string& policy, const std::vector<std:
     return fail(ErrorCode::kInvalid,
                 "a key's policy is readonly, readwrite, writeonly, or a document in JSON");
   }
-  TRY(const Policy read, Policy::read(document));
-  TRY_STATUS(check_user_policy(read));
+  TRY_STATUS(check_user_document(document));
   return document;
 }
 

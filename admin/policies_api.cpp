@@ -74,24 +74,7 @@ api::AccessDecision describe_decision(const Decision& decision) {
   return shown;
 }
 
-std::string policy_name(const api::PolicyRequest& request) {
-  return request.end_sessions ? kRevocationPolicy : request.name;
-}
-
 }  // namespace
-
-// What AWS's console gives somebody whose sessions are to end: all that was issued before is
-// denied.
-std::string session_revocation(WallTime now) {
-  return R"({"Version":"2012-10-17","Statement":[{"Effect":"Deny","Action":"*","Resource":"*",)"
-         R"("Condition":{"DateLessThan":{"aws:TokenIssueTime":")" +
-         iso8601({now.ms + 1000}) + R"("}}}]})";
-}
-
-Task<Status> revoke_sessions(UserPolicies& policies, std::string id, WallTime now,
-                             TimePoint deadline) {
-  return policies.put(std::move(id), kRevocationPolicy, session_revocation(now), deadline);
-}
 
 PoliciesApi::PoliciesApi(AdminRegistry& admin, const AdminCore& core, ObjectStore& objects)
     : core_(core), objects_(objects) {
@@ -133,9 +116,12 @@ Task<Result<api::PolicyList>> PoliciesApi::put(api::PolicyRequest request) {
     co_return fail(ErrorCode::kUnavailable,
                    "some nodes run a release that does not know policies: covey status "
                    "shows when all have been upgraded");
-  const std::string name = policy_name(request), ready(ready_made_policy(name));
-  std::string document =
-      request.end_sessions ? session_revocation(core_.clock.wall_now()) : request.document;
+  if (request.end_sessions) {
+    CO_TRY_STATUS(co_await core_.accounts.end_sessions(user, core_.soon()));
+    co_return policies_of(user);
+  }
+  const std::string name = request.name, ready(ready_made_policy(name));
+  std::string document = request.document;
   // Earlier releases let users give the name covey-admin to a document of their own.
   if (!ready.empty() && !document.empty() && name != "covey-admin")
     co_return fail(ErrorCode::kInvalid, name + " is ready-made: give yours another name");
@@ -144,13 +130,14 @@ Task<Result<api::PolicyList>> PoliciesApi::put(api::PolicyRequest request) {
     co_return fail(ErrorCode::kInvalid,
                    "ready-made are readonly, readwrite, writeonly, admin and covey-admin; "
                    "any other policy needs its document");
-  CO_TRY_STATUS(co_await policies_.put(user, name, document, core_.soon()));
+  CO_TRY_STATUS(co_await core_.accounts.put_policy(user, name, document, core_.soon()));
   co_return policies_of(user);
 }
 
 Task<Result<api::PolicyList>> PoliciesApi::remove(api::PolicyRequest request) {
   CO_TRY(const std::string user, co_await core_.names.find(request.user, core_.soon()));
-  CO_TRY_STATUS(co_await policies_.remove(user, policy_name(request), core_.soon()));
+  const std::string name = request.end_sessions ? kRevocationPolicy : request.name;
+  CO_TRY_STATUS(co_await core_.accounts.remove_policy(user, name, core_.soon()));
   co_return policies_of(user);
 }
 
@@ -160,7 +147,7 @@ Task<Result<api::AccessDecision>> PoliciesApi::explain(api::AccessQuestion reque
   if (!request.key.empty()) {
     CO_TRY_STATUS(co_await users_.confirm(core_.soon()));
     const std::optional<AccessKey> key = users_.find(request.key);
-    if (!key) co_return fail(ErrorCode::kNotFound, "there is no key " + request.key);
+    if (!key) co_return key_not_found(request.key);
     const KeyTerms terms = terms_of(*key);
     if (terms.disabled) co_return api::AccessDecision{false, "the key is disabled"};
     if (terms.has_expired(doubt.asker.context.now))

@@ -7,12 +7,6 @@
 
 namespace covey {
 
-// The document of kRevocationPolicy, which denies everything to the sessions from before `now`.
-std::string session_revocation(WallTime now);
-// Gives that policy to a user or a role. Errors: as UserPolicies::put.
-Task<Status> revoke_sessions(UserPolicies& policies, std::string id, WallTime now,
-                             TimePoint deadline);
-
 class PoliciesApi {
  public:
   // Everything outlives it.
@@ -29,7 +23,7 @@ class PoliciesApi {
   const AdminCore core_;
   ObjectStore& objects_;
   Users& users_ = core_.accounts.users();
-  UserPolicies& policies_ = core_.accounts.policies();
+  const UserPolicies& policies_ = core_.accounts.policies();
 };
 
 }  // namespace covey

@@ -14,7 +14,7 @@ RevocationApi::RevocationApi(AdminRegistry& admin, const AdminCore& core) : core
 
 api::UnreachedNodes RevocationApi::unreached() const {
   auto controls_access = [](const std::string& table) {
-    return has_word("keys policies iam sso session-keys", table);
+    return has_word("keys keys-disabled policies iam sso session-keys", table);
   };
   const auto layout = core_.topology.layout();
   api::UnreachedNodes found;

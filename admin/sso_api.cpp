@@ -2,7 +2,6 @@
 
 #include <fmt/format.h>
 
-#include "admin/policies_api.h"
 #include "proto/protocol.h"
 #include "s3gw/http/header_text.h"
 #include "s3gw/iam/oidc.h"
@@ -117,22 +116,20 @@ Status SsoApi::set_groups(rows::SsoRow& row, const std::vector<api::SsoGroup>& g
 
 Task<Status> SsoApi::make_role() {
   if (core_.accounts.iam().find(IamKind::kRole, kSsoRole)) co_return Status();
-  const WallTime now = core_.clock.wall_now();
-  rows::IamRow role;
-  role.set_id(kSsoRoleId);
-  role.set_name(kSsoRole), role.set_path("/"), role.set_account(account_of(role.id()));
-  role.set_created_ms(now.ms), role.set_session_max_s(kSsoRoleSeconds);
+  rows::IamRow role = core_.accounts.new_entity(IamKind::kRole, kSsoRole);
+  role.set_id(kSsoRoleId), role.set_account(account_of(kSsoRoleId));
+  role.set_session_max_s(kSsoRoleSeconds);
   role.set_document(kTrustNobody);
   role.set_description(
       "Role for users who sign in to the console with single sign-on; see covey sso");
-  co_return co_await core_.accounts.iam().put(IamKind::kRole, std::move(role), core_.soon());
+  const Status made = co_await core_.accounts.create(IamKind::kRole, std::move(role), core_.soon());
+  co_return made.is(ErrorCode::kAlreadyExists) ? Status() : made;
 }
 
 Task<Status> SsoApi::end_sessions() {
   const IamRef role = core_.accounts.iam().find(IamKind::kRole, kSsoRole);
   if (!role) co_return Status();
-  co_return co_await revoke_sessions(core_.accounts.policies(), role->id(), core_.clock.wall_now(),
-                                     core_.soon());
+  co_return co_await core_.accounts.end_sessions(role->id(), core_.soon());
 }
 
 Task<Result<api::Sso>> SsoApi::set(api::SsoChange request) {

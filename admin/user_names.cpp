@@ -31,9 +31,10 @@ std::string UserNames::name_of(const std::string& id) const {
 }
 
 Task<Result<std::string>> UserNames::find(std::string wanted, TimePoint deadline) {
-  if (!users_.display_name(wanted)) {  // it may have been made elsewhere a moment ago
-    CO_TRY_STATUS(co_await users_.confirm(deadline));
-  }
+  // The user may have been created elsewhere a moment ago. A disconnected node still finds the
+  // users that it knows, so that it can disable them.
+  Status current;
+  if (!users_.display_name(wanted)) current = co_await users_.confirm(deadline);
   if (users_.display_name(wanted)) co_return wanted;
   constexpr std::string_view kRole = "role/";
   if (wanted.starts_with(kRole))
@@ -47,6 +48,7 @@ Task<Result<std::string>> UserNames::find(std::string wanted, TimePoint deadline
     if (key.display_name == wanted && !known) ids.push_back(key.user_id);
   }
   if (ids.size() == 1) co_return ids.front();
+  CO_TRY_STATUS(current);
   if (!ids.empty())
     co_return fail(ErrorCode::kInvalid, "several users are called " + wanted +
                                             ": give the id, which covey key list shows");

@@ -44,11 +44,6 @@ Result<KeyTerms> terms_from(const api::NewKey& request, WallTime now) {
   return terms;
 }
 
-Status check_limits_level(const AccessKey& key, const Topology& topology) {
-  if (!needs_limits_level(key)) return {};
-  return check_level(topology, kKeyLimitsLevel, "keys that have limits or are disabled");
-}
-
 // The keys of one user, by id.
 std::map<std::string, std::vector<AccessKey>> by_user(std::vector<AccessKey> keys) {
   std::map<std::string, std::vector<AccessKey>> all;
@@ -103,6 +98,12 @@ api::Key UsersApi::describe_key(const AccessKey& key) const {
           {state, terms.ends.ms, terms.policy, terms.label, terms.description}};
 }
 
+Result<api::Key> UsersApi::describe_named(const std::string& access_key) const {
+  const std::optional<AccessKey> key = users_.find(access_key);
+  if (!key) return key_not_found(access_key);
+  return describe_key(*key);
+}
+
 std::vector<api::Key> UsersApi::list_keys() const {
   std::vector<api::Key> all;
   for (const AccessKey& key : users_.list()) all.push_back(describe_key(key));
@@ -119,41 +120,27 @@ Task<Result<api::KeyPair>> UsersApi::create_key(api::NewKey request) {
   CO_TRY(AccessKey key, key_from(request, core_.clock.wall_now()));
   CO_TRY(const KeyTerms terms, terms_from(request, core_.clock.wall_now()));
   set_terms(key, terms);
-  CO_TRY_STATUS(check_limits_level(key, core_.topology));
   if (!request.user.empty()) {
     auto user = co_await core_.names.find(request.user, core_.soon());
     const bool made_now = user.is(ErrorCode::kNotFound) && request.user == key.user_id;
     if (!made_now) {
       CO_TRY(key.user_id, std::move(user));
     }
-    // All keys of a user have the same rights.
-    for (const AccessKey& other : users_.list())
-      if (other.user_id == key.user_id) key.create_buckets &= other.create_buckets;
+    key.create_buckets &= core_.accounts.new_key(key.user_id).create_buckets;
   } else if (users_.display_name(key.user_id)) {
     co_return fail(ErrorCode::kAlreadyExists,
                    "a user with that id exists: --user gives that user another key");
   }
-  const bool is_new_user = !users_.display_name(key.user_id);
-  CO_TRY_STATUS(co_await users_.put(key, core_.soon()));
-  // A key's policy only takes rights away, and a new user has none in the buckets of others.
-  if (is_new_user && !terms.policy.empty()) {
-    const Status granted =
-        co_await core_.accounts.policies().put(key.user_id, "key", terms.policy, core_.soon());
-    if (!granted)
-      co_return fail(granted.code(),
-                     fmt::format("{}; remove the half-made key: covey key delete {}",
-                                 granted.error().message, key.access_key));
-  }
+  CO_TRY_STATUS(co_await core_.accounts.create_key(key, core_.soon()));
   const api::Key shown = describe_key(key);
   co_return api::KeyPair{key.access_key, key.secret_key, shown.owner, shown.limits};
 }
 
 Task<Result<api::KeyDetails>> UsersApi::show_key(api::KeyRequest request) {
   CO_TRY_STATUS(co_await users_.confirm(core_.soon()));
-  const auto key = users_.find(request.access_key);
-  if (!key) co_return fail(ErrorCode::kNotFound, "there is no key " + request.access_key);
-  api::KeyDetails shown{describe_key(*key)};
-  if (request.accepted || by_user(users_.list())[key->user_id].size() > 1) co_return shown;
+  CO_TRY(const api::Key key, describe_named(request.access_key));
+  api::KeyDetails shown{key};
+  if (request.accepted || core_.accounts.keys_of(key.owner.user_id).size() > 1) co_return shown;
   CO_TRY(const auto buckets, co_await core_.buckets.all(core_.soon()));
   for (const BucketRef& bucket : buckets)
     if (bucket->owner == shown.key.owner.user_id) shown.only_key_for.push_back(bucket->name);
@@ -161,25 +148,25 @@ Task<Result<api::KeyDetails>> UsersApi::show_key(api::KeyRequest request) {
 }
 
 Task<Result<api::Key>> UsersApi::change_key(api::KeyChange request) {
-  CO_TRY_STATUS(co_await users_.confirm(core_.soon()));
-  std::optional<AccessKey> key = users_.find(request.access_key);
-  if (!key) co_return fail(ErrorCode::kNotFound, "there is no key " + request.access_key);
-  KeyTerms terms = terms_of(*key);
-  terms.disabled = request.disabled;
-  set_terms(*key, std::move(terms));
-  CO_TRY_STATUS(check_limits_level(*key, core_.topology));
-  CO_TRY_STATUS(co_await users_.change(*key, core_.soon()));
-  co_return describe_key(*key);
+  CO_TRY_STATUS(
+      co_await core_.accounts.set_key_disabled(request.access_key, request.disabled, core_.soon()));
+  co_return describe_named(request.access_key);
 }
 
 Task<Result<api::Key>> UsersApi::delete_key(api::KeyRequest request) {
-  CO_TRY(const api::KeyDetails shown, co_await show_key(request));
-  if (!shown.only_key_for.empty())
-    co_return fail(ErrorCode::kConflict,
-                   fmt::format("it is the only key of {}, who owns {}; --yes deletes it",
-                               shown.key.owner.name, shown.only_key_for.front()));
-  CO_TRY_STATUS(co_await users_.remove(request.access_key, core_.soon()));
-  co_return shown.key;
+  // With --yes, a known key is deleted without a majority.
+  if (!request.accepted || !users_.find(request.access_key)) {
+    CO_TRY(const api::KeyDetails shown, co_await show_key(request));
+    if (!shown.only_key_for.empty())
+      co_return fail(
+          ErrorCode::kConflict,
+          fmt::format(
+              "this is the only key of user {}, who owns bucket {}; use --yes to delete it anyway",
+              shown.key.owner.name, shown.only_key_for.front()));
+  }
+  CO_TRY(const api::Key key, describe_named(request.access_key));
+  CO_TRY_STATUS(co_await core_.accounts.delete_key(request.access_key, core_.soon()));
+  co_return key;
 }
 
 Task<Result<std::vector<api::User>>> UsersApi::list_users(std::string only) {
@@ -210,13 +197,8 @@ Task<Result<api::User>> UsersApi::show_user(api::ByUser request) {
 
 Task<Result<api::User>> UsersApi::disable_user(api::UserState request) {
   CO_TRY_STATUS(check_level(core_.topology, kPolicyLevel, "policies"));
-  CO_TRY(const std::string id, co_await find_user(request.user));
-  if (core_.names.name_of(id).starts_with("role/"))
-    co_return fail(ErrorCode::kInvalid,
-                   "a role cannot be disabled: covey user end-sessions ends "
-                   "its sessions");
-  CO_TRY_STATUS(
-      co_await core_.accounts.policies().set_disabled(id, request.disabled, core_.soon()));
+  CO_TRY(const std::string id, co_await core_.names.find(request.user, core_.soon()));
+  CO_TRY_STATUS(co_await core_.accounts.set_disabled(id, request.disabled, core_.soon()));
   CO_TRY(const auto found, co_await list_users(id));
   co_return found.front();
 }
@@ -231,14 +213,14 @@ Task<Result<api::User>> UsersApi::change_user(api::UserChange request) {
     CO_TRY(const auto found, co_await list_users(id));
     co_return found.front();
   }
-  std::vector<AccessKey> keys = by_user(users_.list())[id];
+  std::vector<AccessKey> keys = core_.accounts.keys_of(id);
   if (keys.empty())
     co_return fail(ErrorCode::kInvalid,
                    "the user has no key yet: covey key create --user " + request.user);
   for (AccessKey& key : keys) {
     key = users_.find(key.access_key).value_or(key);  // it may have changed during this loop
     key.create_buckets = *request.create_buckets;
-    CO_TRY_STATUS(co_await users_.change(key, core_.soon()));
+    CO_TRY_STATUS(co_await core_.accounts.change_key(key, core_.soon()));
   }
   co_return describe_user(keys, core_.accounts.policies());
 }

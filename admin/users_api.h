@@ -14,6 +14,7 @@ class UsersApi {
  private:
   std::vector<api::Key> list_keys() const;
   api::Key describe_key(const AccessKey& key) const;
+  Result<api::Key> describe_named(const std::string& access_key) const;
   Task<Result<api::KeyPair>> create_key(api::NewKey request);
   Task<Result<api::KeyDetails>> show_key(api::KeyRequest request);
   Task<Result<api::Key>> change_key(api::KeyChange request);

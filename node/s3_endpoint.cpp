@@ -25,9 +25,7 @@ S3Endpoint::S3Endpoint(Deps deps)
     : deps_(std::move(deps)),
       web_(std::make_unique<WebFetch>(kSignInsMax + 1)),  // one more for the keys of issuers
       oidc_(std::make_unique<OidcKeys>(deps_.loop, std::bind_front(&WebFetch::get, web_.get()))),
-      iam_api_(make_iam_api(IamDeps{
-          deps_.storage.accounts().users(), deps_.storage.accounts().policies(),
-          deps_.storage.accounts().iam(), deps_.storage.accounts().session_keys(), *oidc_})),
+      iam_api_(make_iam_api(IamDeps{deps_.storage.accounts(), *oidc_})),
       gateway_(std::make_unique<Gateway>(deps_.runtime, deps_.storage.objects().store(),
                                          deps_.storage.accounts().users(), gateway_settings())),
       guard_(*gateway_, deps_.loop, deps_.config.memory_cap_bytes),

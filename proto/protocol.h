@@ -13,7 +13,7 @@ inline constexpr uint32_t kPeerProtocol = 1;
 // (docs/internals/adr/0012-levels.md). This is the highest level that this release knows; it also
 // knows all lower levels. Messages, fields and rows that an older release would not understand get
 // the next number. They are sent and stored only when the layout's level has reached that number.
-inline constexpr uint32_t kClusterLevel = 14;
+inline constexpr uint32_t kClusterLevel = 15;
 // From these levels on every node applies the policies of buckets and users, and knows sessions,
 // roles and groups.
 inline constexpr uint32_t kPolicyLevel = 2;
@@ -41,5 +41,8 @@ inline constexpr uint32_t kInlineTailLevel = 13;  // a head may hold the end of 
 // Any key may have limits, and a session may have policies that its role lacks.
 inline constexpr uint32_t kKeyLimitsLevel = 14;
 inline constexpr uint32_t kRestoreLevel = 14;  // whichever node comes first does a restore's work
+// Revocations outrank changes, deleted accounts are erased, and sessions depend on their key's
+// secret (adr/0037-accounts.md).
+inline constexpr uint32_t kAccountsLevel = 15;
 
 }  // namespace covey

@@ -32,6 +32,7 @@ class Hlc {
     }
     return last_;
   }
+  int64_t wall_ms() const { return last_.wall_ms; }  // of the highest stamp made or seen here
   // Called with every stamp that arrives.
   void witness(const HlcStamp& seen) {
     if (seen.wall_ms > last_.wall_ms ||

@@ -37,9 +37,7 @@ std::vector<Job> ReplicationFeature::start(const ObjectStage& node) {
 }
 
 void ReplicationFeature::add_s3(const ObjectStage& node, GatewaySettings& gateway) {
-  Accounts& accounts = node.accounts;
-  const UserSyncDeps users{node.runtime,     node.topology,         accounts.tables(),
-                           accounts.users(), accounts.encryption(), node.store.buckets(),
+  const UserSyncDeps users{node.runtime, node.topology, node.accounts, node.store.buckets(),
                            *table_};
   user_receiver_ = std::make_unique<UserSyncReceiver>(users);
   user_sender_ = std::make_unique<UserSyncSender>(users);

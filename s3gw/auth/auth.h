@@ -46,6 +46,7 @@ struct Identity {
   std::shared_ptr<const Session> session;
   VerifiedSignature signature = {};       // has no meaning if `anonymous`
   std::shared_ptr<const KeyTerms> terms;  // of the access key; null: none
+  uint64_t secret_version = 0;            // of the access key, or of the one behind the session
 };
 
 // How the body is framed and signed, as x-amz-content-sha256 says.

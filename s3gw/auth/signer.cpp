@@ -14,8 +14,8 @@ tl::unexpected<Error> unknown_key() {
 }
 
 Identity identity_of(const AccessKey& key) {
-  return {false, key.access_key, key.user_id, key.display_name, key.create_buckets, nullptr,
-          {},    key.terms};
+  return {false, key.access_key, key.user_id,       key.display_name, key.create_buckets, nullptr,
+          {},    key.terms,      key.secret_version};
 }
 
 bool has_ended(const AccessKey& key, WallTime now) {
@@ -27,6 +27,11 @@ Result<Identity> principal_of(const Session& session, const Users& users, const 
                               WallTime now) {
   const auto key = users.find(session.made_with);
   if (!session.made_with.empty() && (!key || has_ended(*key, now))) return unknown_key();
+  if (key && key->secret_version > session.secret_version)
+    return s3_error(S3Code::kAccessDenied,
+                    "This session has ended because its access key was replaced.");
+  // This node may have missed the new secret.
+  if (key && key->secret_version < session.secret_version) return unknown_key();
   if (session.role.empty()) {
     if (!key || key->user_id != session.principal) return unknown_key();
     // The key has been given a policy since, which the session's policy must not replace.
@@ -58,6 +63,7 @@ Result<Signer> find_signer(const std::string& access_key, const std::string& tok
   if (!opened) return s3_error(S3Code::kInvalidToken);
   TRY(Identity who, principal_of(opened->session, users, *settings.iam, now));
   who.access_key = access_key;
+  who.secret_version = opened->session.secret_version;
   // Logs name the person, not the role that all of them share.
   if (!opened->session.granted_arns.empty()) who.display_name = "sso/" + opened->session.name;
   who.session = std::make_shared<const Session>(std::move(opened->session));

@@ -2,6 +2,8 @@
 
 #include <optional>
 
+#include "base/core/text.h"
+
 namespace covey {
 
 static constexpr S3CodeRow kRows[] = {
@@ -81,6 +83,11 @@ static S3Code default_code(ErrorCode code, bool conditional) {
 
 S3Code answer_of(const Error& error, bool conditional) {
   return named_by(error).value_or(default_code(error.code, conditional));
+}
+
+std::string as_sentence(std::string_view message) {
+  if (message.empty()) return {};
+  return upper(message.substr(0, 1)).append(message.substr(1)) + ".";
 }
 
 std::string_view client_message(const Error& error, S3Code answer) {

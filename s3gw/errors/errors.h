@@ -38,4 +38,7 @@ S3Code answer_of(const Error& error, bool conditional);
 // s3_error() or with kNotImplemented or kBadDigest. All other messages are for the log.
 std::string_view client_message(const Error& error, S3Code answer);
 
+// A message of the store, with the capital letter and the period that S3's messages have.
+std::string as_sentence(std::string_view message);
+
 }  // namespace covey

@@ -159,6 +159,26 @@ S3Code service_code(S3Code code) {
   }
 }
 
+// A disconnected site can still take access away.
+bool may_revoke(std::string_view action) {
+  return has_word("DeleteAccessKey UpdateAccessKey RemoveUserFromGroup", action) ||
+         action.starts_with("Detach") ||
+         has_word("DeleteUserPolicy DeleteGroupPolicy DeleteRolePolicy", action);
+}
+
+// Gives an error of Accounts the code that IAM has for it.
+Error in_iam_terms(Error error) {
+  if (!error.detail.empty()) return error;
+  constexpr std::pair<ErrorCode, S3Code> kCodes[] = {
+      {ErrorCode::kAlreadyExists, S3Code::kEntityAlreadyExists},
+      {ErrorCode::kNotFound, S3Code::kNoSuchEntity},
+      {ErrorCode::kPreconditionFailed, S3Code::kDeleteConflict},
+      {ErrorCode::kTooLarge, S3Code::kLimitExceeded}};
+  for (const auto& [code, answer] : kCodes)
+    if (error.code == code) return s3_error(answer, as_sentence(error.message)).value();
+  return error;
+}
+
 // A user without a policy that allows IAM gets an error that says what to do.
 Status check_right(const Call& call, const IamAction& action) {
   const std::string name = "iam:" + std::string(action.name);
@@ -264,9 +284,11 @@ Task<Result<HttpResponse>> IamApi::serve(Call& call) {
                        "Some nodes run a release that knows neither STS nor IAM: try again when "
                        "all have been upgraded.");
   call.asker = asker_of(call);
+  Status current;
   if (&service == &kIam) {
     call.changes_iam = !action->name.starts_with("Get") && !action->name.starts_with("List");
-    CO_TRY_STATUS(co_await deps_.users.confirm(call.soon()));
+    current = co_await deps_.users.confirm(call.soon());
+    if (!current && !may_revoke(action->name)) co_return tl::unexpected(current.error());
     CO_TRY_STATUS(check_right(call, *action));
   }
   IamCall inner{deps_, call, XmlWriter()};
@@ -275,7 +297,11 @@ Task<Result<HttpResponse>> IamApi::serve(Call& call) {
     call.log_reason = subjects_of(call);
     CO_TRY_STATUS(check_cluster_rights(inner, action->name));
   }
-  CO_TRY_STATUS(co_await action->handler(inner));
+  const Status done = co_await action->handler(inner);
+  // An outdated node cannot tell that something does not exist.
+  if (!done && !current) co_return tl::unexpected(current.error());
+  if (!done)
+    co_return tl::unexpected(&service == &kIam ? in_iam_terms(done.error()) : done.error());
   const std::string result = inner.xml.take(), name(action->name);
   XmlWriter xml;
   xml.raw("<" + name + "Response xmlns=\"" + std::string(service.xml_namespace) + "\">");

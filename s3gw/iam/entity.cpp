@@ -1,10 +1,8 @@
 #include "s3gw/iam/entity.h"
 
 #include <algorithm>
-#include <map>
 
 #include "s3gw/ops/text.h"
-#include "store/objects/users/key_users.h"
 
 namespace covey {
 namespace {
@@ -14,17 +12,6 @@ constexpr size_t kPageMax = 1000, kPageDefault = 100;
 
 size_t name_max(IamKind kind) {
   return kind == IamKind::kUser || kind == IamKind::kRole ? 64 : 128;
-}
-
-// What AWS knows of a user who has only keys.
-rows::IamRow row_of(const AccessKey& key) {
-  rows::IamRow row;
-  row.set_id(key.user_id);
-  row.set_name(key.display_name);
-  row.set_path("/");
-  row.set_account(account_of(key.user_id));
-  row.set_created_ms(key.created.ms);
-  return row;
 }
 
 }  // namespace
@@ -55,22 +42,6 @@ Status refuse_boundary(const IamCall& call) {
   return s3_error(S3Code::kNotImplemented, "Permissions boundaries are not implemented.");
 }
 
-Status check_no_policies(const IamCall& call, const std::string& id) {
-  if (!call.deps.policies.own(id) && call.deps.iam.links(Iam::Link::kPolicy, id).empty()) return {};
-  return s3_error(S3Code::kDeleteConflict,
-                  "Cannot delete entity, must delete and detach all policies first.");
-}
-
-Task<Status> check_no_buckets(IamCall& call, std::string id) {
-  CO_TRY(const std::vector<BucketRef> buckets,
-         co_await call.call.store().buckets().all(call.soon()));
-  for (const BucketRef& bucket : buckets)
-    if (bucket->owner == id)
-      co_return s3_error(S3Code::kDeleteConflict,
-                         "Cannot delete entity, it owns the bucket " + bucket->name + ".");
-  co_return Status();
-}
-
 Result<std::string> read_path(const IamCall& call, std::string_view parameter) {
   std::string path = call.text(parameter);
   if (path.empty()) return std::string("/");
@@ -84,12 +55,8 @@ Result<std::string> read_path(const IamCall& call, std::string_view parameter) {
 }
 
 Status check_document(std::string_view document) {
-  const auto malformed = [](const Error& error) {
-    return s3_error(S3Code::kMalformedPolicyDocument, error.message);
-  };
-  const auto policy = Policy::read(document);
-  if (!policy) return malformed(policy.error());
-  if (Status good = check_user_policy(*policy); !good) return malformed(good.error());
+  const Status good = check_user_document(document);
+  if (!good) return s3_error(S3Code::kMalformedPolicyDocument, good.error().message);
   return {};
 }
 
@@ -131,33 +98,14 @@ IamRef find_by_arn(const Iam& iam, IamKind kind, std::string_view arn) {
 }
 
 rows::IamRow new_row(const IamCall& call, IamKind kind, std::string name, std::string path) {
-  const bool own = kind == IamKind::kUser || kind == IamKind::kRole;
-  rows::IamRow row;
-  row.set_id(KeyUsers::generate(name, call.call.gateway.runtime().clock.wall_now()).user_id);
-  row.set_name(std::move(name));
+  rows::IamRow row =
+      call.deps.accounts.new_entity(kind, std::move(name), account_of(call.who().user_id));
   row.set_path(std::move(path));
-  row.set_account(account_of(own ? row.id() : call.who().user_id));
-  row.set_created_ms(call.call.gateway.runtime().clock.wall_now().ms);
   return row;
 }
 
-std::vector<rows::IamRow> all_users(const IamCall& call) {
-  std::map<std::string, rows::IamRow> by_id;
-  for (const AccessKey& key : call.deps.users.list()) {
-    auto [known, made] = by_id.try_emplace(key.user_id, row_of(key));
-    if (!made && key.created.ms < known->second.created_ms())
-      known->second.set_created_ms(key.created.ms);
-  }
-  for (const IamRef& row : call.deps.iam.list(IamKind::kUser)) by_id[row->id()] = *row;
-  std::vector<rows::IamRow> all;
-  for (auto& [id, row] : by_id) all.push_back(std::move(row));
-  std::stable_sort(all.begin(), all.end(),
-                   [](const auto& a, const auto& b) { return a.name() < b.name(); });
-  return all;
-}
-
 static Result<rows::IamRow> find_user(const IamCall& call, const std::string& name) {
-  const std::vector<rows::IamRow> all = all_users(call);
+  const std::vector<rows::IamRow> all = call.deps.accounts.all_users();
   const std::string& id = call.who().user_id;
   auto is_it = [&](const rows::IamRow& row) {
     return name.empty() ? row.id() == id : row.name() == name;
@@ -252,7 +200,31 @@ Status write_names(IamCall& call, std::string_view list, const std::vector<std::
 }
 
 Task<Status> keep(IamCall& call, IamKind kind, rows::IamRow row) {
-  co_return co_await call.deps.iam.put(kind, std::move(row), call.soon());
+  return call.deps.accounts.change(kind, std::move(row), call.soon());
+}
+
+Task<Status> keep_new(IamCall& call, IamKind kind, rows::IamRow row) {
+  return call.deps.accounts.create(kind, std::move(row), call.soon());
+}
+
+Task<Status> delete_entity(IamCall& call, IamKind kind, rows::IamRow row) {
+  return call.deps.accounts.remove(kind, std::move(row), Belongings::kRefuse,
+                                   call.call.store().buckets(), call.soon());
+}
+
+Task<Status> update_named(IamCall& call, IamKind kind) {
+  CO_TRY(rows::IamRow row, find_named(call, kind));
+  if (call.has("NewPath")) {
+    CO_TRY(std::string path, read_path(call, "NewPath"));
+    row.set_path(path);
+  }
+  const std::string parameter = "New" + std::string(word_of(kind)) + "Name";
+  std::string name = call.text(parameter);
+  if (name.empty()) name = row.name();
+  if (name != row.name()) {
+    CO_TRY_STATUS(check_name(parameter, name));
+  }
+  co_return co_await call.deps.accounts.rename(kind, std::move(row), std::move(name), call.soon());
 }
 
 }  // namespace covey

@@ -37,16 +37,9 @@ IamRef find_by_arn(const Iam& iam, IamKind kind, std::string_view arn);
 // A row for what is made now, with an id of its own; the account is the caller's, but users and
 // roles are accounts of their own.
 rows::IamRow new_row(const IamCall& call, IamKind kind, std::string name, std::string path);
-// All users: those who have keys, and those whom IAM made. By their names.
-std::vector<rows::IamRow> all_users(const IamCall& call);
 // The one that the request names in the parameter of its kind; of users the caller, where it names
 // none. Errors: kNoSuchEntity.
 Result<rows::IamRow> find_named(const IamCall& call, IamKind kind);
-
-// Errors: kDeleteConflict: it has policies of its own, or managed ones.
-Status check_no_policies(const IamCall& call, const std::string& id);
-// Errors: kDeleteConflict: it owns a bucket.
-Task<Status> check_no_buckets(IamCall& call, std::string id);
 
 std::string arn_of_user(const IamCall& call, const std::string& id);
 // "arn:aws:sts::123456789012:assumed-role/backup/nightly"; `role` with its path.
@@ -68,7 +61,12 @@ Status write_page(IamCall& call, std::string_view list, std::vector<IamEntry> en
 // <member>NAME</member> each.
 Status write_names(IamCall& call, std::string_view list, const std::vector<std::string>& names);
 
-// What a change of a row has to be told to all nodes.
+// ---- changes, which Accounts checks and stores
+
 Task<Status> keep(IamCall& call, IamKind kind, rows::IamRow row);
+Task<Status> keep_new(IamCall& call, IamKind kind, rows::IamRow row);
+Task<Status> delete_entity(IamCall& call, IamKind kind, rows::IamRow row);
+// UpdateUser and UpdateGroup.
+Task<Status> update_named(IamCall& call, IamKind kind);
 
 }  // namespace covey

@@ -25,11 +25,8 @@ IamEntry entry_of(IamKind kind, const rows::IamRow& row) {
 Task<Status> create_group(IamCall& call) {
   CO_TRY(std::string name, read_new_name(call, IamKind::kGroup));
   CO_TRY(std::string path, read_path(call));
-  if (call.deps.iam.find(IamKind::kGroup, name))
-    co_return s3_error(S3Code::kEntityAlreadyExists,
-                       "Group with name " + name + " already exists.");
   const rows::IamRow row = new_row(call, IamKind::kGroup, std::move(name), std::move(path));
-  CO_TRY_STATUS(co_await keep(call, IamKind::kGroup, row));
+  CO_TRY_STATUS(co_await keep_new(call, IamKind::kGroup, row));
   write_group(call.xml, row);
   co_return Status();
 }
@@ -40,7 +37,7 @@ Task<Status> get_group(IamCall& call) {
   write_group(call.xml, row);
   const std::vector<std::string> ids = call.deps.iam.linked(Iam::Link::kGroup, row.name());
   std::vector<IamEntry> entries;
-  for (const rows::IamRow& user : all_users(call))
+  for (const rows::IamRow& user : call.deps.accounts.all_users())
     if (std::find(ids.begin(), ids.end(), user.id()) != ids.end())
       entries.push_back(entry_of(IamKind::kUser, user));
   co_return write_page(call, "Users", std::move(entries));
@@ -63,45 +60,19 @@ Task<Status> list_groups_for_user(IamCall& call) {
   co_return write_page(call, "Groups", std::move(entries));
 }
 
-// Who is in it is linked to its name: both are changed, the new one first.
-Task<Status> update_group(IamCall& call) {
-  CO_TRY(rows::IamRow row, find_named(call, IamKind::kGroup));
-  const std::string old_name = row.name(), name = call.text("NewGroupName");
-  if (call.has("NewPath")) {
-    CO_TRY(std::string path, read_path(call, "NewPath"));
-    row.set_path(path);
-  }
-  const bool renamed = !name.empty() && lower(name) != lower(old_name);
-  if (!name.empty()) {
-    CO_TRY_STATUS(check_name("NewGroupName", name));
-    row.set_name(name);
-  }
-  if (renamed && call.deps.iam.find(IamKind::kGroup, name))
-    co_return s3_error(S3Code::kEntityAlreadyExists,
-                       "Group with name " + name + " already exists.");
-  CO_TRY_STATUS(co_await keep(call, IamKind::kGroup, std::move(row)));
-  if (!renamed) co_return Status();
-  for (const std::string& id : call.deps.iam.linked(Iam::Link::kGroup, old_name)) {
-    CO_TRY_STATUS(co_await call.deps.iam.add(Iam::Link::kGroup, id, name, call.soon()));
-    CO_TRY_STATUS(co_await call.deps.iam.cut(Iam::Link::kGroup, id, old_name, call.soon()));
-  }
-  co_return co_await call.deps.iam.remove(IamKind::kGroup, old_name, call.soon());
-}
+Task<Status> update_group(IamCall& call) { return update_named(call, IamKind::kGroup); }
 
 Task<Status> delete_group(IamCall& call) {
   CO_TRY(const rows::IamRow row, find_named(call, IamKind::kGroup));
-  if (!call.deps.iam.linked(Iam::Link::kGroup, row.name()).empty())
-    co_return s3_error(S3Code::kDeleteConflict,
-                       "Cannot delete entity, must remove users from group first.");
-  CO_TRY_STATUS(check_no_policies(call, row.id()));
-  co_return co_await call.deps.iam.remove(IamKind::kGroup, row.name(), call.soon());
+  co_return co_await delete_entity(call, IamKind::kGroup, row);
 }
 
 Task<Status> add_user_to_group(IamCall& call) {
   CO_TRY(const rows::IamRow group, find_named(call, IamKind::kGroup));
   CO_TRY_STATUS(call.needed("UserName", 64));
   CO_TRY(const rows::IamRow user, find_named(call, IamKind::kUser));
-  co_return co_await call.deps.iam.add(Iam::Link::kGroup, user.id(), group.name(), call.soon());
+  co_return co_await call.deps.accounts.link(Iam::Link::kGroup, user.id(), group.name(),
+                                             call.soon());
 }
 
 Task<Status> remove_user_from_group(IamCall& call) {
@@ -112,7 +83,8 @@ Task<Status> remove_user_from_group(IamCall& call) {
   if (std::find(groups.begin(), groups.end(), lower(group.name())) == groups.end())
     co_return s3_error(S3Code::kNoSuchEntity,
                        "The user " + user.name() + " is not in the group " + group.name() + ".");
-  co_return co_await call.deps.iam.cut(Iam::Link::kGroup, user.id(), group.name(), call.soon());
+  co_return co_await call.deps.accounts.unlink(Iam::Link::kGroup, user.id(), group.name(),
+                                               call.soon());
 }
 
 }  // namespace covey

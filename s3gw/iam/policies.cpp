@@ -11,7 +11,6 @@ namespace {
 
 constexpr size_t kManagedCharactersMax = 6144, kFormDocumentMax = 128 * 1024;
 constexpr size_t kAttachedMax = 10, kPolicyArnBytesMax = 2048;
-constexpr int kVersionsMax = 5;
 
 // The user, group or role that the request names.
 Result<rows::IamRow> find_holder(const IamCall& call, IamKind kind) {
@@ -71,16 +70,6 @@ Result<std::string> read_managed_document(const IamCall& call) {
   return document;
 }
 
-void add_version(const IamCall& call, rows::IamRow& row, std::string document, bool in_force) {
-  row.set_last_version(row.last_version() + 1);
-  auto* version = row.add_versions();
-  version->set_number(row.last_version());
-  version->set_document(std::move(document));
-  version->set_created_ms(call.call.gateway.runtime().clock.wall_now().ms);
-  if (in_force) row.set_version(row.last_version());
-  row.set_updated_ms(version->created_ms());
-}
-
 std::string policy_members(const IamCall& call, const rows::IamRow& row) {
   XmlWriter xml;
   xml.text().clear();
@@ -124,8 +113,8 @@ Task<Status> put_own_policy(IamCall& call) {
   CO_TRY_STATUS(check_name("PolicyName", name));
   CO_TRY(std::string document, call.needed("PolicyDocument", kFormDocumentMax));
   CO_TRY_STATUS(check_document(document));
-  Status put = co_await call.deps.policies.put(holder.id(), std::move(name), std::move(document),
-                                               call.soon());
+  Status put = co_await call.deps.accounts.put_policy(holder.id(), std::move(name),
+                                                      std::move(document), call.soon());
   if (put.is(ErrorCode::kInvalid)) co_return s3_error(S3Code::kLimitExceeded, put.error().message);
   co_return put;
 }
@@ -156,7 +145,7 @@ template <IamKind K>
 Task<Status> delete_own_policy(IamCall& call) {
   CO_TRY(const rows::IamRow holder, find_holder(call, K));
   CO_TRY(std::string name, call.needed("PolicyName", 128));
-  Status gone = co_await call.deps.policies.remove(holder.id(), name, call.soon());
+  Status gone = co_await call.deps.accounts.remove_policy(holder.id(), name, call.soon());
   if (gone.is(ErrorCode::kNotFound))
     co_return s3_error(S3Code::kNoSuchEntity, "The policy with name " + name + " cannot be found.");
   co_return gone;
@@ -173,7 +162,7 @@ Task<Status> attach_policy(IamCall& call) {
   if (std::find(has.begin(), has.end(), arn) != has.end()) co_return Status();
   if (has.size() >= kAttachedMax)
     co_return s3_error(S3Code::kLimitExceeded, "Cannot exceed quota for PoliciesPerPrincipal: 10");
-  co_return co_await call.deps.iam.add(Iam::Link::kPolicy, holder.id(), arn, call.soon());
+  co_return co_await call.deps.accounts.link(Iam::Link::kPolicy, holder.id(), arn, call.soon());
 }
 
 template <IamKind K>
@@ -183,7 +172,7 @@ Task<Status> detach_policy(IamCall& call) {
   const std::vector<std::string> has = call.deps.iam.links(Iam::Link::kPolicy, holder.id());
   if (std::find(has.begin(), has.end(), arn) == has.end())
     co_return s3_error(S3Code::kNoSuchEntity, "Policy " + arn + " was not found.");
-  co_return co_await call.deps.iam.cut(Iam::Link::kPolicy, holder.id(), arn, call.soon());
+  co_return co_await call.deps.accounts.unlink(Iam::Link::kPolicy, holder.id(), arn, call.soon());
 }
 
 template <IamKind K>
@@ -219,15 +208,11 @@ Task<Status> create_policy(IamCall& call) {
   CO_TRY(std::string name, read_new_name(call, IamKind::kPolicy));
   CO_TRY(std::string path, read_path(call));
   CO_TRY(std::string document, read_managed_document(call));
-  if (call.deps.iam.find(IamKind::kPolicy, name))
-    co_return s3_error(S3Code::kEntityAlreadyExists, "A policy called " + name +
-                                                         " already exists. Duplicate names are not "
-                                                         "allowed.");
   rows::IamRow row = new_row(call, IamKind::kPolicy, std::move(name), std::move(path));
   row.set_description(call.text("Description").substr(0, 1000));
-  add_version(call, row, std::move(document), true);
+  add_policy_version(row, std::move(document), call.now(), true);
   CO_TRY_STATUS(add_tags(call, row));
-  CO_TRY_STATUS(co_await keep(call, IamKind::kPolicy, row));
+  CO_TRY_STATUS(co_await keep_new(call, IamKind::kPolicy, row));
   call.xml.open("Policy");
   call.xml.raw(policy_members(call, row));
   write_tags(call.xml, row);
@@ -266,23 +251,21 @@ Task<Status> list_policies(IamCall& call) {
 
 Task<Status> delete_policy(IamCall& call) {
   CO_TRY(const rows::IamRow row, find_own_managed(call));
-  if (!call.deps.iam.linked(Iam::Link::kPolicy, iam_arn(IamKind::kPolicy, row)).empty())
-    co_return s3_error(S3Code::kDeleteConflict, "Cannot delete a policy attached to entities.");
   if (row.versions_size() > 1)
     co_return s3_error(S3Code::kDeleteConflict,
                        "This policy has more than one version. Before you delete a policy, you "
                        "must delete the policy's versions.");
-  co_return co_await call.deps.iam.remove(IamKind::kPolicy, row.name(), call.soon());
+  co_return co_await delete_entity(call, IamKind::kPolicy, row);
 }
 
 Task<Status> create_policy_version(IamCall& call) {
   CO_TRY(rows::IamRow row, find_own_managed(call));
   CO_TRY(std::string document, read_managed_document(call));
-  if (row.versions_size() >= kVersionsMax)
+  if (row.versions_size() >= kPolicyVersionsMax)
     co_return s3_error(S3Code::kLimitExceeded,
                        "A managed policy can have up to 5 versions. Before you create a new "
                        "version, you must delete an existing version.");
-  add_version(call, row, std::move(document), call.text("SetAsDefault") == "true");
+  add_policy_version(row, std::move(document), call.now(), call.text("SetAsDefault") == "true");
   CO_TRY_STATUS(co_await keep(call, IamKind::kPolicy, row));
   call.xml.open("PolicyVersion");
   write_version(call.xml, row, row.versions(row.versions_size() - 1), false);
@@ -350,7 +333,7 @@ Task<Status> list_entities_for_policy(IamCall& call) {
     std::vector<rows::IamRow> all;
     if (filter.empty() || filter == word_of(kind)) {
       if (kind == IamKind::kUser)
-        all = all_users(call);
+        all = call.deps.accounts.all_users();
       else
         for (const IamRef& one : call.deps.iam.list(kind)) all.push_back(*one);
     }

@@ -51,9 +51,6 @@ Task<Status> create_provider(IamCall& call) {
   if (Status good = check_issuer_url(url); !good)
     co_return s3_error(S3Code::kValidationError, good.error().message + ".");
   std::string name = url.substr(url.find("://") + 3);
-  if (call.deps.iam.find(IamKind::kProvider, name))
-    co_return s3_error(S3Code::kEntityAlreadyExists,
-                       "Provider with url " + url + " already exists.");
   rows::IamRow row = new_row(call, IamKind::kProvider, std::move(name), "/");
   row.set_url(url);
   for (const std::string& audience : call.members("ClientIDList")) {
@@ -61,7 +58,7 @@ Task<Status> create_provider(IamCall& call) {
   }
   CO_TRY_STATUS(set_thumbprints(call, row));
   CO_TRY_STATUS(add_tags(call, row));
-  CO_TRY_STATUS(co_await keep(call, IamKind::kProvider, row));
+  CO_TRY_STATUS(co_await keep_new(call, IamKind::kProvider, row));
   call.xml.element(kArn, iam_arn(IamKind::kProvider, row));
   write_tags(call.xml, row);
   co_return Status();
@@ -94,7 +91,7 @@ Task<Status> list_providers(IamCall& call) {
 
 Task<Status> delete_provider(IamCall& call) {
   CO_TRY(const rows::IamRow row, find_provider(call));
-  co_return co_await call.deps.iam.remove(IamKind::kProvider, row.name(), call.soon());
+  co_return co_await delete_entity(call, IamKind::kProvider, row);
 }
 
 Task<Status> add_client_id(IamCall& call) {

@@ -50,14 +50,12 @@ Task<Status> create_role(IamCall& call) {
   CO_TRY(uint64_t seconds,
          call.number("MaxSessionDuration", kSessionMin, kSessionMost, kSessionMin));
   CO_TRY_STATUS(refuse_boundary(call));
-  if (call.deps.iam.find(IamKind::kRole, name))
-    co_return s3_error(S3Code::kEntityAlreadyExists, "Role with name " + name + " already exists.");
   rows::IamRow row = new_row(call, IamKind::kRole, std::move(name), std::move(path));
   row.set_document(std::move(trust));
   row.set_session_max_s(static_cast<uint32_t>(seconds));
   CO_TRY_STATUS(read_description(call, row));
   CO_TRY_STATUS(add_tags(call, row));
-  CO_TRY_STATUS(co_await keep(call, IamKind::kRole, row));
+  CO_TRY_STATUS(co_await keep_new(call, IamKind::kRole, row));
   write_role(call, row);
   co_return Status();
 }
@@ -104,9 +102,7 @@ Task<Status> update_assume_role_policy(IamCall& call) {
 
 Task<Status> delete_role(IamCall& call) {
   CO_TRY(const rows::IamRow row, find_named(call, IamKind::kRole));
-  CO_TRY_STATUS(check_no_policies(call, row.id()));
-  CO_TRY_STATUS(co_await check_no_buckets(call, row.id()));
-  co_return co_await call.deps.iam.remove(IamKind::kRole, row.name(), call.soon());
+  co_return co_await delete_entity(call, IamKind::kRole, row);
 }
 
 }  // namespace covey

@@ -7,16 +7,16 @@
 
 namespace covey {
 
-class Iam;
 class OidcKeys;
 
 struct IamDeps {
   // All of them outlive the API.
-  Users& users;
-  UserPolicies& policies;
-  Iam& iam;
-  SessionKeys& session_keys;
+  Accounts& accounts;
   OidcKeys& oidc;
+  Users& users = accounts.users();
+  const UserPolicies& policies = accounts.policies();
+  const Iam& iam = accounts.iam();
+  SessionKeys& session_keys = accounts.session_keys();
 };
 std::unique_ptr<ServiceApi> make_iam_api(IamDeps deps);
 

@@ -38,6 +38,7 @@ constexpr const char* kSourceIdentityClaim = "https://aws.amazon.com/source_iden
 
 // The session, and its <Credentials>.
 Task<Status> give(IamCall& call, Session session, uint64_t seconds) {
+  session.secret_version = session.made_with.empty() ? 0 : call.who().secret_version;
   session.issued = call.now();
   session.ends = {session.issued.ms + static_cast<int64_t>(seconds) * 1000};
   CO_TRY(SessionKey key, co_await call.deps.session_keys.to_seal(call.soon()));

@@ -149,7 +149,7 @@ static std::shared_ptr<const PolicySet> with_revocations(std::shared_ptr<const P
   for (const auto& named : *of_user) {
     // The name of a group's policy begins with the group.
     const std::string_view name = std::string_view(named.first).substr(named.first.rfind(' ') + 1);
-    if (name != kRevocationPolicy && std::ranges::count(kDisabledPolicies, name) == 0) continue;
+    if (!is_revocation_policy(name)) continue;
     if (std::ranges::any_of(named.second.statements(), &PolicyStatement::allow)) continue;
     auto more = std::make_shared<PolicySet>(policies ? *policies : PolicySet());
     more->emplace("user " + key->display_name + ": " + named.first, named.second);

@@ -5,12 +5,9 @@
 #include "base/core/log.h"
 #include "store/iam/ready_made.h"
 #include "store/policy/context.h"
-#include "store/table/control_edit.h"
 
 namespace covey {
 namespace {
-
-constexpr char kIamTable[] = "iam";
 
 // A row's key begins with one of these words and a space. Only what stands last may have spaces.
 constexpr std::string_view kKinds[] = {"user", "group", "role", "policy", "provider"};
@@ -19,16 +16,8 @@ constexpr std::string_view kLinks[] = {"has", "in"};  // "has ARN ID", "in GROUP
 std::string_view word(IamKind kind) { return kKinds[static_cast<size_t>(kind)]; }
 std::string_view word(Iam::Link link) { return kLinks[static_cast<size_t>(link)]; }
 
-// AWS keeps the way a name was written, and lets no two differ in nothing else.
-std::string iam_key(IamKind kind, std::string_view name) {
-  const std::string shown = kind == IamKind::kUser ? std::string(name) : lower(name);
-  return std::string(word(kind)) + " " + shown;
-}
 std::string target_of(Iam::Link link, std::string_view to) {
   return link == Iam::Link::kGroup ? lower(to) : std::string(to);
-}
-std::string iam_key(Iam::Link link, std::string_view id, std::string_view to) {
-  return std::string(word(link)) + " " + target_of(link, to) + " " + std::string(id);
 }
 
 std::string_view last_part(std::string_view arn) {
@@ -37,6 +26,28 @@ std::string_view last_part(std::string_view arn) {
 }
 
 }  // namespace
+
+// AWS keeps the way a name was written, and lets no two differ in nothing else.
+std::string iam_key(IamKind kind, std::string_view name) {
+  const std::string shown = kind == IamKind::kUser ? std::string(name) : lower(name);
+  return std::string(word(kind)) + " " + shown;
+}
+
+std::string iam_key(Iam::Link link, std::string_view id, std::string_view to) {
+  return std::string(word(link)) + " " + target_of(link, to) + " " + std::string(id);
+}
+
+std::string_view iam_noun(IamKind kind) { return word(kind); }
+
+void add_policy_version(rows::IamRow& policy, std::string document, WallTime now, bool in_force) {
+  policy.set_last_version(policy.last_version() + 1);
+  rows::IamRow::Version& version = *policy.add_versions();
+  version.set_number(policy.last_version());
+  version.set_document(std::move(document));
+  version.set_created_ms(now.ms);
+  if (in_force) policy.set_version(version.number());
+  policy.set_updated_ms(now.ms);
+}
 
 std::string iam_arn(IamKind kind, const rows::IamRow& row) {
   if (kind == IamKind::kProvider)
@@ -102,16 +113,6 @@ std::optional<std::string> Iam::name_of(std::string_view id) const {
   return std::nullopt;
 }
 
-Task<Status> Iam::put(IamKind kind, rows::IamRow row, TimePoint deadline) {
-  std::string key = iam_key(kind, kind == IamKind::kUser ? row.id() : row.name());
-  co_return co_await edit_row(tables_, kIamTable, std::move(key), row.SerializeAsString(),
-                              deadline);
-}
-
-Task<Status> Iam::remove(IamKind kind, std::string name, TimePoint deadline) {
-  co_return co_await remove_row(tables_, kIamTable, iam_key(kind, name), deadline);
-}
-
 std::string Iam::document(std::string_view arn) const {
   if (arn.starts_with(kAwsPolicy)) return std::string(ready_made_policy(last_part(arn)));
   const IamRef policy = find(IamKind::kPolicy, last_part(arn));
@@ -138,14 +139,6 @@ std::vector<std::string> Iam::linked(Link link, std::string_view to) const {
   for (auto it = links_.lower_bound(begin); it != links_.end() && it->starts_with(begin); ++it)
     found.push_back(it->substr(begin.size()));
   return found;
-}
-
-Task<Status> Iam::add(Link link, std::string id, std::string to, TimePoint deadline) {
-  co_return co_await tables_.put(kIamTable, iam_key(link, id, to), "1", deadline);
-}
-
-Task<Status> Iam::cut(Link link, std::string id, std::string to, TimePoint deadline) {
-  co_return co_await tables_.remove(kIamTable, iam_key(link, id, to), deadline);
 }
 
 }  // namespace covey

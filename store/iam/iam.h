@@ -1,7 +1,7 @@
 // Iam: users, groups, roles, managed policies and providers of identities, in the control table
 // "iam", so that every node has all of them. Access keys and the policies that belong to one user,
 // group or role alone stand in tables of their own (store/objects/users/key_users.h,
-// user_policies.h).
+// user_policies.h). Accounts changes all of them.
 //
 // A user has a row here only if IAM created the user, or has more data of the user than the access
 // keys do.
@@ -36,9 +36,6 @@ class Iam {
   std::vector<IamRef> list(IamKind kind) const;  // by their names
   // How a user or a role is called; nullopt: neither has this id.
   std::optional<std::string> name_of(std::string_view id) const;
-  // Replaces the one of that name. Requirements and errors: as edit_row().
-  Task<Status> put(IamKind kind, rows::IamRow row, TimePoint deadline);
-  Task<Status> remove(IamKind kind, std::string name, TimePoint deadline);
 
   // A policy that many may have, by its ARN: one of ours, or one that AWS has ready-made
   // (ready_made.h). Its document in force; empty: there is none.
@@ -51,8 +48,6 @@ class Iam {
   std::vector<std::string> links(Link link, std::string_view id) const;
   // Who has `to`: ids.
   std::vector<std::string> linked(Link link, std::string_view to) const;
-  Task<Status> add(Link link, std::string id, std::string to, TimePoint deadline);
-  Task<Status> cut(Link link, std::string id, std::string to, TimePoint deadline);
 
   // Called after something here changed, by whomever.
   void on_change(std::function<void()> watcher) { watchers_.push_back(std::move(watcher)); }
@@ -65,6 +60,16 @@ class Iam {
   std::set<std::string> links_;         // keys of rows: all that they say
   std::vector<std::function<void()>> watchers_;
 };
+
+inline constexpr const char* kIamTable = "iam";
+// The keys of its rows. `name`: as for Iam::find().
+std::string iam_key(IamKind kind, std::string_view name);
+std::string iam_key(Iam::Link link, std::string_view id, std::string_view to);
+std::string_view iam_noun(IamKind kind);  // "user"
+
+inline constexpr int kPolicyVersionsMax = 5;
+// Appends a version to a managed policy.
+void add_policy_version(rows::IamRow& policy, std::string document, WallTime now, bool in_force);
 
 // "arn:aws:iam::123456789012:role/path/name", by what a row says.
 std::string iam_arn(IamKind kind, const rows::IamRow& row);

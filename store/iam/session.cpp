@@ -56,6 +56,7 @@ std::string packed(const Session& session) {
   row.set_role(session.role);
   row.set_name(session.name);
   row.set_made_with(session.made_with);
+  row.set_secret_version(session.secret_version);
   row.set_issued_ms(session.issued.ms);
   row.set_ends_ms(session.ends.ms);
   row.set_policy(session.policy);
@@ -80,6 +81,7 @@ std::optional<Session> unpacked(const std::string& text) {
   session.role = row.role();
   session.name = row.name();
   session.made_with = row.made_with();
+  session.secret_version = row.secret_version();
   session.issued = {row.issued_ms()};
   session.ends = {row.ends_ms()};
   session.policy = row.policy();

@@ -27,6 +27,7 @@ struct Session {
   // The access key that requested the session, or the first one in a chain of roles. The session
   // ends with that key. Empty for a web identity.
   std::string made_with;
+  uint64_t secret_version = 0;  // of that key, when it requested the session
   WallTime issued, ends;
   // These limit what the session may do: a policy document, and ARNs of managed policies. None: the
   // session may do all that the principal may.

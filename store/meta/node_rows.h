@@ -10,6 +10,7 @@
 namespace covey {
 
 inline constexpr std::string_view kRegisterBootRow = "register-boot";  // u32
+inline constexpr std::string_view kControlFloorRow = "control-floor";  // u64
 inline constexpr std::string_view kStartsRow = "starts";               // u64
 inline constexpr std::string_view kLeasesRow = "leases";  // this node has granted read leases
 inline constexpr std::string_view kPeersRow = "peers";

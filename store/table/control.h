@@ -16,6 +16,16 @@
 
 namespace covey {
 
+struct ControlWrite {
+  std::string table, key;
+  std::optional<std::string> value;  // nullopt removes the row
+};
+
+// The error for a row that differs from the one that the caller has read.
+inline tl::unexpected<Error> concurrent_change() {
+  return fail(ErrorCode::kConflict, "the record was modified by a concurrent request; try again");
+}
+
 class ControlTables {
  public:
   virtual ~ControlTables() = default;
@@ -29,8 +39,9 @@ class ControlTables {
                            TimePoint deadline) = 0;
   virtual Task<Status> remove(std::string table, std::string key, TimePoint deadline) = 0;
   // Compare-and-set for read-modify-write changes; nullopt stands for an absent row. It is atomic
-  // only against other calls of replace(), and takes four round trips. Errors: as put; kConflict
-  // (the row is not `expected`), kOverloaded (other calls took all the time).
+  // against other calls of replace(), and takes five round trips. A change of an existing row loses
+  // against a concurrent put() or remove(), whatever the clocks say. Errors: as put; kConflict (the
+  // row is not `expected`), kOverloaded (other calls took all the time).
   virtual Task<Status> replace(std::string table, std::string key,
                                std::optional<std::string> expected,
                                std::optional<std::string> value, TimePoint deadline) = 0;

@@ -8,7 +8,6 @@
 namespace covey {
 namespace {
 
-constexpr const char* kClaimsTable = "lock-claims";
 constexpr size_t kNodeClaimsMax = 256;  // further requests wait
 constexpr Duration kClaimPause = std::chrono::milliseconds(20);
 constexpr Duration kWithdrawTimeout = std::chrono::seconds(1);  // missed pushes are repeated
@@ -52,7 +51,9 @@ Task<Status> ControlLock::publish_claims(TimePoint deadline) {
   std::string names;
   for (const std::string& name : claims_) names += name + ' ';
   // put() stamps the row before it suspends, so the newest row has every current claim.
-  co_return co_await tables_.put(kClaimsTable, self_, std::move(names), deadline);
+  Status done = co_await tables_.put(kClaimsTable, self_, std::move(names), deadline);
+  if (!done.is(ErrorCode::kUnavailable)) co_return done;
+  co_return fail(done.code(), "too few nodes responded in time; try again");
 }
 
 Task<Status> ControlLock::try_claim(std::string name, TimePoint deadline) {
@@ -61,7 +62,8 @@ Task<Status> ControlLock::try_claim(std::string name, TimePoint deadline) {
   if (has_rival(name)) co_return lock_is_busy();
   // The last holder may have written and withdrawn after that comparison began.
   CO_TRY_STATUS(co_await tables_.confirm(deadline));
-  if (runtime_.clock.now() >= deadline) co_return fail(ErrorCode::kUnavailable);
+  if (runtime_.clock.now() >= deadline)
+    co_return fail(ErrorCode::kUnavailable, "too few nodes responded in time; try again");
   co_return Status();
 }
 
@@ -75,8 +77,6 @@ Task<Status> ControlLock::acquire(std::string name, TimePoint deadline) {
       Status claimed = co_await try_claim(name, deadline);
       if (claimed) co_return claimed;
       release(name);
-      if (claimed.is(ErrorCode::kUnavailable))
-        co_return fail(claimed.code(), "too few nodes answered in time; try again");
       if (!claimed.is(ErrorCode::kOverloaded)) co_return claimed;
     }
     // Rivals have both withdrawn, and must not try again at the same moment.

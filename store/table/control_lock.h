@@ -22,6 +22,8 @@ class ControlLock {
   // After this time, a claim is assumed to belong to a node that has crashed.
   static constexpr Duration kClaimLifetime = 2 * kWaitMax;
 
+  static constexpr const char* kClaimsTable = "lock-claims";
+
   // `tables` outlives it, and `scope` is joined before it is destroyed.
   ControlLock(Runtime runtime, Scope& scope, ControlTables& tables, const NodeId& self);
 
@@ -32,13 +34,15 @@ class ControlLock {
   // release it within kWaitMax. Errors: kOverloaded, and those of put().
   Task<Status> acquire(std::string name, TimePoint deadline);
   void release(const std::string& name);
+  // On success, every later holder of a lock has seen this node's clock, and so stamps its rows
+  // above those that were stamped here before the call. Errors: as put().
+  Task<Status> publish_claims(TimePoint deadline);
   // Ends the claims that crashes have left, which would look new after every restart.
   Task<void> clean_up();
 
  private:
   bool has_expired(const std::string& node) const;
   bool has_rival(const std::string& name) const;
-  Task<Status> publish_claims(TimePoint deadline);
   Task<Status> try_claim(std::string name, TimePoint deadline);
   Task<void> withdraw();
 

@@ -10,7 +10,11 @@
 #include "base/core/codec.h"
 #include "base/core/limits.h"
 #include "base/core/log.h"
+#include "base/core/seeded_bug.h"
+#include "base/core/text.h"
+#include "proto/protocol.h"
 #include "store/meta/keyspace.h"
+#include "store/meta/node_rows.h"
 #include "store/quorum/gather.h"
 #include "store/quorum/replicas.h"
 
@@ -27,9 +31,19 @@ constexpr Duration kPushGrace = std::chrono::seconds(1);
 constexpr Duration kConfirmGrace = std::chrono::milliseconds(250);
 constexpr Duration kStalePause = std::chrono::milliseconds(100);
 constexpr Duration kConfirmPause = std::chrono::milliseconds(20);  // between comparisons
-constexpr size_t kRowsMax = 100000;
 constexpr size_t kPageBytesMax = 512 * kKiB;
 constexpr int kPagesMax = 1000;
+constexpr Duration kRaiseTimeout = std::chrono::seconds(30);
+
+// Its one row is stamped with the proposed floor, so that merging keeps the highest.
+constexpr const char* kFenceTable = "floor-fence";
+
+// The tables of accounts, and those that record where an account came from. Others keep their
+// tombstones, so that no floor can ever cost an encryption key.
+bool is_erasable(std::string_view table) {
+  return has_word("keys keys-disabled iam policies user-quotas applied from-import from-home",
+                  table);
+}
 
 std::string kv_key(const std::string& table, const std::string& key) {
   std::string name = table_begin(TableId::kControl);
@@ -54,6 +68,29 @@ HlcStamp stamp_of(const rows::ControlRow& row) {
   return stamp;
 }
 
+int64_t origin_of(const rows::ControlRow& row) {
+  return row.origin_ms() != 0 ? row.origin_ms() : row.wall_ms();
+}
+
+bool outranks(const rows::ControlRow& a, const rows::ControlRow& b) {
+  return std::pair(origin_of(a), rank_of(a)) > std::pair(origin_of(b), rank_of(b));
+}
+
+bool is_below(const rows::ControlRow& row, int64_t floor_ms) {
+  return origin_of(row) <= floor_ms && is_erasable(row.table());
+}
+
+void set_rank(rows::ControlRow& row, const HlcStamp& rank) {
+  row.set_wall_ms(rank.wall_ms);
+  row.set_counter(rank.counter);
+  row.set_node(std::string(rank.node.view()));
+}
+
+tl::unexpected<Error> tables_are_full() {
+  return fail(ErrorCode::kTooLarge,
+              "the cluster has reached its limit of users, keys and policies; delete unused ones");
+}
+
 // Where a PULL goes on: the last row it has seen.
 std::string place_of(const std::string& table, const std::string& key) {
   std::string place;
@@ -61,6 +98,15 @@ std::string place_of(const std::string& table, const std::string& key) {
   writer.bytes(table);
   writer.raw(key);
   return place;
+}
+
+uint64_t hash_of(const rows::ControlRow& row, uint64_t seed) {
+  std::string text = place_of(row.table(), row.key());
+  Writer writer(text);
+  writer.u64(static_cast<uint64_t>(row.wall_ms()));
+  writer.u32(row.counter());
+  writer.raw(row.node());
+  return XXH3_64bits_withSeed(text.data(), text.size(), seed);
 }
 
 // Waits until all have answered, or until `grace` after a majority has succeeded. Returns the nodes
@@ -93,6 +139,8 @@ ControlStore::ControlStore(Runtime runtime, Scope& scope, Kv& kv, Peers& peers,
 }
 
 Status ControlStore::load() {
+  TRY(const std::optional<KvValue> floor, kv_.get(node_row_key(kControlFloorRow)));
+  if (floor) stored_floor_ms_ = static_cast<int64_t>(Reader(floor->bytes).u64());
   std::string begin = table_begin(TableId::kControl);
   std::string end = table_end(TableId::kControl);
   auto rows = kv_.scan(begin, end);
@@ -101,12 +149,13 @@ Status ControlStore::load() {
     std::string_view value = rows->value();
     if (!row.ParseFromArray(value.data(), static_cast<int>(value.size()))) {
       return fail(ErrorCode::kCorrupt,
-                  std::string("a control row does not decode. ") + kRefillAdvice);
+                  std::string("cannot decode a row of the control tables. ") + kRefillAdvice);
     }
     hlc_.witness(stamp_of(row));
-    RowKey key(row.table(), row.key());
-    rows_[std::move(key)] = std::move(row);
+    const RowKey key(row.table(), row.key());
+    set_row(key, std::move(row));
   }
+  adopt_floor(stored_floor_ms_);
   return rows->status();
 }
 
@@ -125,43 +174,103 @@ std::vector<std::pair<std::string, std::string>> ControlStore::list(std::string_
   return found;
 }
 
-Result<rows::ControlRow> ControlStore::new_row(std::string table, std::string key,
-                                               std::optional<std::string> value) const {
-  if (value && value->size() > kRowBytesMax)
-    return fail(ErrorCode::kTooLarge, "a control row is at most 64 KiB");
-  if (value && rows_.size() >= kRowsMax)
-    return fail(ErrorCode::kTooLarge, "the control tables are full");
+bool ControlStore::has_tombstone(std::string_view table, std::string_view key) const {
+  const auto it = rows_.find(RowKey(table, key));
+  return it != rows_.end() && it->second.removed();
+}
+
+bool ControlStore::is_foreign(std::string_view table, std::string_view key) const {
+  const auto it = rows_.find(RowKey(table, key));
+  return it != rows_.end() && rank_of(it->second).node != peers_.self();
+}
+
+bool ControlStore::has_level(uint32_t level) const {
+  const auto layout = topology_.layout();
+  return layout && layout->level >= level;
+}
+
+// An update needs its lock, so claims are exempt.
+Status ControlStore::check_room(const ControlWrite& write) const {
+  if (!write.value || rows_.size() < limits.rows || write.table == ControlLock::kClaimsTable ||
+      rows_.contains(RowKey(write.table, write.key)))
+    return {};
+  return tables_are_full();
+}
+
+// Each stamp gets a millisecond of its own, so that its origin is above all that this node has
+// seen.
+Result<rows::ControlRow> ControlStore::stamped_row(ControlWrite write) {
+  if (write.value && write.value->size() > kRowBytesMax)
+    return fail(ErrorCode::kTooLarge, "the record exceeds the limit of 64 KiB");
   rows::ControlRow row;
-  row.set_table(std::move(table));
-  row.set_key(std::move(key));
-  row.set_removed(!value);
-  if (value) row.set_value(std::move(*value));
+  row.set_table(std::move(write.table));
+  row.set_key(std::move(write.key));
+  row.set_removed(!write.value);
+  if (write.value) row.set_value(std::move(*write.value));
+  set_rank(row, hlc_.tick({std::max(runtime_.clock.wall_now().ms, hlc_.wall_ms() + 1)}));
   return row;
 }
 
 Task<Status> ControlStore::put(std::string table, std::string key, std::string value,
                                TimePoint deadline) {
-  CO_TRY(rows::ControlRow row, new_row(std::move(table), std::move(key), std::move(value)));
-  co_return co_await write(std::move(row), deadline);
+  std::vector<ControlWrite> one;
+  one.push_back({std::move(table), std::move(key), std::move(value)});
+  CO_TRY_STATUS(check_room(one.front()));
+  co_return co_await write_all(std::move(one), deadline);
 }
 
 Task<Status> ControlStore::remove(std::string table, std::string key, TimePoint deadline) {
-  CO_TRY(rows::ControlRow row, new_row(std::move(table), std::move(key), std::nullopt));
-  co_return co_await write(std::move(row), deadline);
+  return write_all({{std::move(table), std::move(key), std::nullopt}}, deadline);
+}
+
+Task<Status> ControlStore::write_all(std::vector<ControlWrite> writes, TimePoint deadline) {
+  std::vector<rows::ControlRow> rows;
+  for (ControlWrite& one : writes) {
+    CO_TRY(rows::ControlRow row, stamped_row(std::move(one)));
+    rows.push_back(std::move(row));
+  }
+  co_return co_await write(std::move(rows), deadline);
 }
 
 Task<Status> ControlStore::replace(std::string table, std::string key,
                                    std::optional<std::string> expected,
                                    std::optional<std::string> value, TimePoint deadline) {
-  CO_TRY(rows::ControlRow row, new_row(table, key, std::move(value)));
-  const std::string lock_name = ControlLock::name_of(table, key);
-  CO_TRY_STATUS(co_await lock_.acquire(lock_name, deadline));
-  Status done = fail(ErrorCode::kConflict, "the row has changed");
-  // With what the wait has left of the deadline, the outcome of the write might stay unknown.
-  if (get(table, key) == expected)
-    done = co_await write(std::move(row), runtime_.clock.after(kSyncTimeout));
-  lock_.release(lock_name);
+  return replace_if({std::move(table), std::move(key), std::move(value)}, std::move(expected), {},
+                    deadline);
+}
+
+Task<Status> ControlStore::replace_if(ControlWrite write, std::optional<std::string> expected,
+                                      ControlGuard guard, TimePoint deadline) {
+  CO_TRY_STATUS(check_room(write));
+  std::vector<std::string> locks, held;
+  if (!guard.lock.empty()) locks.push_back(ControlLock::name_of({}, guard.lock));
+  locks.push_back(ControlLock::name_of(write.table, write.key));
+  Status done;
+  for (const std::string& name : locks) {
+    done = co_await lock_.acquire(name, deadline);
+    if (done) held.push_back(name);
+    if (done && guard.check) done = guard.check();
+    if (!done) break;
+  }
+  if (done) done = co_await write_locked(std::move(write), std::move(expected));
+  for (const std::string& name : held) lock_.release(name);
   co_return done;
+}
+
+// With what the wait has left of the deadline, the outcome of the write might stay unknown.
+Task<Status> ControlStore::write_locked(ControlWrite change, std::optional<std::string> expected) {
+  const RowKey key(change.table, change.key);
+  if (get(key.first, key.second) != expected) co_return concurrent_change();
+  CO_TRY(rows::ControlRow row, stamped_row(std::move(change)));
+  if (expected && has_level(kAccountsLevel) && !SEEDED_BUG("control-edit-outranks"))
+    row.set_origin_ms(origin_of(rows_.at(key)));
+  // If this write reaches only a minority, it must lose against that of the next holder.
+  if (!SEEDED_BUG("control-stamp-unpublished")) {
+    CO_TRY_STATUS(co_await lock_.publish_claims(runtime_.clock.after(kSyncTimeout)));
+  }
+  if (get(key.first, key.second) != expected) co_return concurrent_change();
+  std::vector<rows::ControlRow> one(1, std::move(row));
+  co_return co_await write(std::move(one), runtime_.clock.after(kSyncTimeout));
 }
 
 Task<Status> ControlStore::rewrite(std::string table, std::string key, std::string value,
@@ -169,50 +278,37 @@ Task<Status> ControlStore::rewrite(std::string table, std::string key, std::stri
   auto it = rows_.find(RowKey(table, key));
   if (it == rows_.end() || it->second.removed())
     co_return fail(ErrorCode::kNotFound, "no such row");
-  rows::ControlRow row;
-  row.set_table(std::move(table));
-  row.set_key(std::move(key));
-  row.set_value(std::move(value));
-  HlcStamp just_above = rank_of(it->second);
-  if ((just_above.counter & kRewritesMax) == kRewritesMax)
-    co_return co_await write(std::move(row), deadline);
-  ++just_above.counter;
-  just_above.node = peers_.self();
-  co_return co_await write_as(std::move(row), just_above, deadline);
+  const rows::ControlRow& old = it->second;
+  CO_TRY(rows::ControlRow row, stamped_row({std::move(table), std::move(key), std::move(value)}));
+  if (has_level(kAccountsLevel)) row.set_origin_ms(origin_of(old));
+  if ((old.counter() & kRewritesMax) != kRewritesMax)
+    set_rank(row, {old.wall_ms(), old.counter() + 1, peers_.self()});
+  std::vector<rows::ControlRow> one(1, std::move(row));
+  co_return co_await write(std::move(one), deadline);
 }
 
 void ControlStore::on_change(std::string table, std::function<void(std::string_view key)> watcher) {
   watchers_.emplace_back(std::move(table), std::move(watcher));
 }
 
-Task<Status> ControlStore::write(rows::ControlRow row, TimePoint deadline) {
-  HlcStamp stamp = hlc_.tick(runtime_.clock.wall_now());
-  stamp.counter <<= kRewriteBits;
-  co_return co_await write_as(std::move(row), stamp, deadline);
-}
-
-Task<Status> ControlStore::write_as(rows::ControlRow row, HlcStamp rank, TimePoint deadline) {
-  row.set_wall_ms(rank.wall_ms);
-  row.set_counter(rank.counter);
-  row.set_node(std::string(rank.node.view()));
-  std::vector<rows::ControlRow> own;
-  own.push_back(row);
-  CO_TRY_STATUS(co_await merge(std::move(own)));
+Task<Status> ControlStore::write(std::vector<rows::ControlRow> rows, TimePoint deadline) {
+  rows::ControlMessage message;
+  message.set_kind(rows::ControlMessage::PUSH);
+  for (rows::ControlRow& row : rows) *message.add_rows() = std::move(row);
+  CO_TRY_STATUS(check_fence(message));
+  CO_TRY_STATUS(co_await merge(message));
   for (;;) {
-    Status done = co_await push(row, deadline);
+    Status done = co_await push(message, deadline);
     if (!done.is(ErrorCode::kStale)) co_return done;
     if (runtime_.clock.now() >= deadline)
-      co_return fail(ErrorCode::kUnavailable, "the layout is changing: try again in a moment");
+      co_return fail(ErrorCode::kUnavailable, "the layout is changing; try again shortly");
     co_await runtime_.clock.sleep(kStalePause);
   }
 }
 
-Task<Status> ControlStore::push(rows::ControlRow row, TimePoint deadline) {
+Task<Status> ControlStore::push(rows::ControlMessage push, TimePoint deadline) {
   const Replicas members = all_members(topology_);
-  rows::ControlMessage push;
-  push.set_kind(rows::ControlMessage::PUSH);
   push.set_epoch(members.epoch);
-  *push.add_rows() = std::move(row);
   PeerMessage message;
   message.head = push.SerializeAsString();
   Gather<Result<PeerMessage>> acks;
@@ -229,7 +325,8 @@ Task<Status> ControlStore::push(rows::ControlRow row, TimePoint deadline) {
   std::vector<NodeId> all = members.others;
   for (const GatewayNode& gateway : layout->gateways) all.push_back(gateway.id);
   for (const NodeId& node : all)
-    if (!has_node(have, node)) missed_.add(node, push.rows(0).table());
+    if (!has_node(have, node))
+      for (const rows::ControlRow& row : push.rows()) missed_.add(node, row.table());
   const bool stale =
       !acks.who([](const Result<PeerMessage>& ack) { return ack.is(ErrorCode::kStale); }).empty();
   if (stale || topology_.layout()->epoch != members.epoch)
@@ -237,7 +334,8 @@ Task<Status> ControlStore::push(rows::ControlRow row, TimePoint deadline) {
   if (!members.sets.quorum(have)) {
     co_return fail(
         ErrorCode::kUnavailable,
-        "too few nodes answered: the change is stored here and spreads when they return");
+        "too few nodes responded; the change is stored on this node and will reach the others when "
+        "they reconnect");
   }
   co_return Status();
 }
@@ -258,26 +356,62 @@ Task<Status> ControlStore::catch_up(TimePoint deadline) {
     if (synced) have.push_back(member);
   }
   if (is_majority(members.sets.current, have)) co_return Status();
-  co_return fail(ErrorCode::kUnavailable, "no majority of the members answers");
+  co_return fail(ErrorCode::kUnavailable, "cannot reach a majority of the nodes");
 }
 
-Task<Status> ControlStore::merge(std::vector<rows::ControlRow> rows) {
-  std::vector<RowKey> changed;
+void ControlStore::set_row(const RowKey& key, std::optional<rows::ControlRow> row) {
+  const bool counts = is_erasable(key.first);
+  digest_.reset();
+  if (const auto old = rows_.find(key); old != rows_.end()) {
+    hash_sum_ -= hash_of(old->second, 0);
+    tombstones_ -= counts && old->second.removed();
+    rows_.erase(old);
+  }
+  if (!row) return;
+  hash_sum_ += hash_of(*row, 0);
+  tombstones_ += counts && row->removed();
+  rows_.emplace(key, std::move(*row));
+}
+
+std::vector<ControlStore::RowKey> ControlStore::erased_by_sender(
+    const rows::ControlMessage& page) const {
+  std::vector<RowKey> erased;
+  if (page.floor_ms() == 0 || SEEDED_BUG("control-erased-kept")) return erased;
+  auto sent = page.rows().begin();
+  for (auto it = row_after(page.begin()); it != rows_.end(); ++it) {
+    const auto mine = std::tie(it->first.first, it->first.second);
+    while (sent != page.rows().end() && std::tie(sent->table(), sent->key()) < mine) ++sent;
+    if (sent == page.rows().end() && page.more()) break;
+    const bool is_sent = sent != page.rows().end() && std::tie(sent->table(), sent->key()) == mine;
+    if (!is_sent && !it->second.removed() && is_below(it->second, page.floor_ms()))
+      erased.push_back(it->first);
+  }
+  return erased;
+}
+
+Task<Status> ControlStore::merge(rows::ControlMessage message) {
+  std::vector<RowKey> changed = erased_by_sender(message);
+  for (const RowKey& key : changed) set_row(key, std::nullopt);
+  // With its floor this node vouches for all rows of the sender, so none may be left out.
+  const bool adopts = message.floor_ms() > floor_ms_;
   bool full = false;
-  for (rows::ControlRow& row : rows) {
+  for (rows::ControlRow& row : *message.mutable_rows()) {
     hlc_.witness(stamp_of(row));
     RowKey key(row.table(), row.key());
-    auto it = rows_.find(key);
-    if (it != rows_.end() && rank_of(it->second) >= rank_of(row)) continue;
-    if (it == rows_.end() && rows_.size() >= kRowsMax) {
+    const auto it = rows_.find(key);
+    const bool is_old = is_below(row, floor_ms_);
+    if (it != rows_.end() ? !outranks(row, it->second)
+                          : is_old && !SEEDED_BUG("control-erased-accepted"))
+      continue;
+    if (it == rows_.end() && rows_.size() >= 2 * limits.rows && !adopts) {
       full = true;
       continue;
     }
-    rows_[key] = std::move(row);
-    digest_.reset();
-    unstored_.insert(key);
+    set_row(key, is_old && row.removed() ? std::nullopt : std::optional(std::move(row)));
     changed.push_back(std::move(key));
   }
+  unstored_.insert(changed.begin(), changed.end());
+  adopt_floor(message.floor_ms());
   // Who looks now sees the rows; so whoever watches must not learn of them later than the digest.
   for (const RowKey& key : changed) {
     for (size_t i = 0; i < watchers_.size(); ++i) {
@@ -285,55 +419,66 @@ Task<Status> ControlStore::merge(std::vector<rows::ControlRow> rows) {
     }
   }
   CO_TRY_STATUS(co_await store());
-  if (full) co_return fail(ErrorCode::kTooLarge, "the control tables are full");
+  if (full) co_return tables_are_full();
   co_return Status();
 }
 
+// A power cut may keep any prefix of these batches. The floor follows the rows that it vouches for,
+// and precedes the loss of the tombstones that it stands for.
 Task<Status> ControlStore::store() {
-  while (!unstored_.empty()) {
+  auto is_stored = [this] {
+    return unstored_.empty() && stored_floor_ms_ == floor_ms_ && erased_.empty();
+  };
+  while (!is_stored()) {
     WriteBatch batch;
     batch.use_reserve();  // few and small, and keys must be taken back on a full disk, too
-    std::set<RowKey> taken;
-    for (size_t bytes = 0; !unstored_.empty() && bytes < kPageBytesMax;) {
-      const rows::ControlRow& row = rows_.at(*unstored_.begin());
-      bytes += row.ByteSizeLong();
-      batch.put(kv_key(row.table(), row.key()), row.SerializeAsString());
-      taken.insert(unstored_.extract(unstored_.begin()));
+    const int64_t floor_before = stored_floor_ms_;
+    if (unstored_.empty() && stored_floor_ms_ != floor_ms_) {
+      std::string floor;
+      Writer(floor).u64(static_cast<uint64_t>(stored_floor_ms_ = floor_ms_));
+      batch.put(node_row_key(kControlFloorRow), std::move(floor));
     }
-    const bool last = unstored_.empty();
-    // Kv refuses before it suspends, so no other call finds these rows missing from unstored_.
+    std::set<RowKey> taken, &waiting = unstored_.empty() ? erased_ : unstored_;
+    for (size_t bytes = 0; !waiting.empty() && bytes < kPageBytesMax;) {
+      const RowKey& key = *taken.insert(waiting.extract(waiting.begin())).position;
+      std::string name = kv_key(key.first, key.second);
+      const auto row = rows_.find(key);
+      bytes += row == rows_.end() ? name.size() : row->second.ByteSizeLong();
+      row == rows_.end() ? batch.erase(std::move(name))
+                         : batch.put(std::move(name), row->second.SerializeAsString());
+    }
+    const bool last = is_stored();
+    // Kv refuses before it suspends, so no other call finds these rows missing from `waiting`.
     Status written = co_await kv_.write(std::move(batch));
-    if (!written) unstored_.merge(taken);
+    if (!written) waiting.merge(taken), stored_floor_ms_ = floor_before;
     if (!written || last) co_return written;
   }
   co_return co_await kv_.durable(kv_.visible_version());
 }
 
-// The order of rows is fixed, so equal tables have equal digests.
+// Earlier releases chain the hashes, which takes a pass over all rows after every change.
 uint64_t ControlStore::digest() const {
+  if (has_level(kAccountsLevel)) return hash_sum_ + static_cast<uint64_t>(floor_ms_);
   if (digest_) return *digest_;
   uint64_t digest = 0;
-  for (const auto& [key, row] : rows_) {
-    std::string text = place_of(key.first, key.second);
-    Writer writer(text);
-    writer.u64(static_cast<uint64_t>(row.wall_ms()));
-    writer.u32(row.counter());
-    writer.raw(row.node());
-    digest = XXH3_64bits_withSeed(text.data(), text.size(), digest);
-  }
+  for (const auto& [key, row] : rows_) digest = hash_of(row, digest);
   digest_ = digest;
   return digest;
+}
+
+ControlStore::Rows::const_iterator ControlStore::row_after(std::string_view place) const {
+  if (place.empty()) return rows_.begin();
+  Reader reader(place);
+  std::string table(reader.bytes());
+  return rows_.upper_bound(RowKey(std::move(table), std::string(reader.rest())));
 }
 
 rows::ControlMessage ControlStore::page_after(std::string after) const {
   rows::ControlMessage page;
   page.set_kind(rows::ControlMessage::PUSH);
-  auto it = rows_.begin();
-  if (!after.empty()) {
-    Reader reader(after);
-    std::string table(reader.bytes());
-    it = rows_.upper_bound(RowKey(std::move(table), std::string(reader.rest())));
-  }
+  auto it = row_after(after);
+  page.set_floor_ms(floor_ms_);
+  page.set_begin(std::move(after));
   size_t bytes = 0;
   for (; it != rows_.end() && bytes < kPageBytesMax; ++it) {
     bytes += it->second.ByteSizeLong();
@@ -347,30 +492,40 @@ rows::ControlMessage ControlStore::page_after(std::string after) const {
 Task<Result<PeerMessage>> ControlStore::serve(NodeId from, PeerMessage request) {
   rows::ControlMessage message;
   if (!message.ParseFromString(request.head))
-    co_return fail(ErrorCode::kInvalid, "a control message does not decode");
+    co_return fail(ErrorCode::kInvalid, "cannot decode a control table message");
   PeerMessage reply;
   switch (message.kind()) {
     case rows::ControlMessage::PUSH: {
       std::shared_ptr<const LayoutState> layout = topology_.layout();
       if (message.epoch() != 0 && layout && message.epoch() < layout->epoch)
         co_return fail(ErrorCode::kStale, "the layout has changed");
-      std::vector<rows::ControlRow> rows(message.rows().begin(), message.rows().end());
-      CO_TRY_STATUS(co_await merge(std::move(rows)));
+      if (message.epoch() != 0) {  // a new write, for which the reply counts as a copy
+        CO_TRY_STATUS(check_fence(message));
+      }
+      // Only pull() sees all pages.
+      message.set_floor_ms(std::min(message.floor_ms(), floor_ms_));
+      CO_TRY_STATUS(co_await merge(std::move(message)));
       co_return reply;
     }
     case rows::ControlMessage::DIGEST: {
+      if (message.rows_size() > 0) {
+        CO_TRY_STATUS(co_await merge(message));
+        message.clear_rows();
+      }
       const uint32_t epoch = topology_.layout() ? topology_.layout()->epoch : 0;
       if (message.epoch() > epoch)
         co_return fail(ErrorCode::kUnavailable, "this node has not adopted that layout yet");
       message.set_epoch(epoch);
       message.set_digest(digest());
+      message.set_floor_ms(floor_ms_);
       reply.head = message.SerializeAsString();
       co_return reply;
     }
     case rows::ControlMessage::PULL:
       reply.head = page_after(message.after()).SerializeAsString();
       co_return reply;
-    default: co_return fail(ErrorCode::kInvalid, "an unknown control message: upgrade this node");
+    default:
+      co_return fail(ErrorCode::kInvalid, "unknown control table message; upgrade this node");
   }
 }
 
@@ -379,6 +534,8 @@ Task<Result<rows::ControlMessage>> ControlStore::digest_of(NodeId peer, uint32_t
   rows::ControlMessage ask;
   ask.set_epoch(epoch);
   ask.set_kind(rows::ControlMessage::DIGEST);
+  if (const auto* raised = fence(); raised && raised->wall_ms() > floor_ms_)
+    *ask.add_rows() = *raised;
   PeerMessage message;
   message.head = ask.SerializeAsString();
   CO_TRY(PeerMessage reply,
@@ -386,7 +543,7 @@ Task<Result<rows::ControlMessage>> ControlStore::digest_of(NodeId peer, uint32_t
                               std::min(deadline, runtime_.clock.after(kDigestTimeout))));
   rows::ControlMessage answer;
   if (!answer.ParseFromString(reply.head))
-    co_return fail(ErrorCode::kInvalid, "a control message does not decode");
+    co_return fail(ErrorCode::kInvalid, "cannot decode a control table message");
   co_return answer;
 }
 
@@ -395,31 +552,48 @@ Task<Status> ControlStore::sync_with(NodeId peer, uint32_t epoch, TimePoint dead
   Status same_epoch;
   if (epoch != 0 && answer.epoch() != epoch)
     same_epoch = fail(ErrorCode::kUnavailable, "the other node has adopted a later layout");
-  if (answer.digest() == digest()) {
-    CO_TRY_STATUS(co_await store());
-    co_return same_epoch;
-  }
-  rows::ControlMessage ask;
-  ask.set_epoch(epoch);
+  Task<Status> catching_up = answer.digest() == digest() ? store() : pull(peer, deadline);
+  CO_TRY_STATUS(co_await std::move(catching_up));
+  co_return same_epoch;
+}
+
+// A higher floor is adopted in one step with all rows. Otherwise a third node could bring back a
+// row that an earlier page has dropped.
+Task<Status> ControlStore::pull(NodeId peer, TimePoint deadline) {
+  rows::ControlMessage ask, all;
   ask.set_kind(rows::ControlMessage::PULL);
   for (int pages = 0; pages < kPagesMax; ++pages) {
-    PeerMessage pull;
-    pull.head = ask.SerializeAsString();
-    CO_TRY(PeerMessage page,
-           co_await peers_.call(peer, PeerService::kControl, std::move(pull),
+    PeerMessage request;
+    request.head = ask.SerializeAsString();
+    CO_TRY(PeerMessage reply,
+           co_await peers_.call(peer, PeerService::kControl, std::move(request),
                                 std::min(deadline, runtime_.clock.after(kSyncTimeout))));
-    if (!answer.ParseFromString(page.head))
-      co_return fail(ErrorCode::kInvalid, "a control message does not decode");
-    std::vector<rows::ControlRow> rows(answer.rows().begin(), answer.rows().end());
-    CO_TRY_STATUS(co_await merge(std::move(rows)));
-    if (!answer.more()) break;
-    ask.set_after(answer.after());
+    rows::ControlMessage page;
+    if (!page.ParseFromString(reply.head))
+      co_return fail(ErrorCode::kInvalid, "cannot decode a control table message");
+    if (ask.after().empty()) all.set_floor_ms(page.floor_ms());
+    if (page.floor_ms() != all.floor_ms()) {  // it has risen since the first page
+      ask.clear_after(), all.Clear();
+      continue;
+    }
+    ask.set_after(page.after());
+    const bool more = page.more();
+    if (all.rows_size() > 0 || page.floor_ms() > floor_ms_) {
+      all.mutable_rows()->MergeFrom(page.rows());
+      if (!more) co_return co_await merge(std::move(all));
+    } else {
+      CO_TRY_STATUS(co_await merge(std::move(page)));
+      if (!more) co_return Status();
+    }
   }
-  co_return same_epoch;
+  co_return fail(ErrorCode::kTooLarge, "the other node's control tables are too large");
 }
 
 Task<Status> ControlStore::hand_over(NodeId peer) {
   CO_TRY(rows::ControlMessage answer, co_await digest_of(peer, 0, kNoDeadline));
+  if (answer.floor_ms() > floor_ms_) {  // some rows here may be deleted ones
+    CO_TRY_STATUS(co_await pull(peer, kNoDeadline));
+  }
   bool more = answer.digest() != digest();
   std::string after;
   for (int pages = 0; more && pages < kPagesMax; ++pages) {
@@ -432,6 +606,54 @@ Task<Status> ControlStore::hand_over(NodeId peer) {
                                        runtime_.clock.after(kSyncTimeout)));
   }
   co_return Status();
+}
+
+// ---- the floor
+
+const rows::ControlRow* ControlStore::fence() const {
+  const auto it = rows_.find(RowKey(kFenceTable, ""));
+  return it == rows_.end() ? nullptr : &it->second;
+}
+
+// The node that raises the floor would not have such a row, so it must not be acknowledged.
+Status ControlStore::check_fence(const rows::ControlMessage& push) const {
+  const rows::ControlRow* raised = fence();
+  if (!raised || SEEDED_BUG("control-unfenced")) return {};
+  for (const rows::ControlRow& row : push.rows())
+    if (!row.removed() && row.origin_ms() == 0 && is_below(row, raised->wall_ms()))
+      return concurrent_change();
+  return {};
+}
+
+void ControlStore::adopt_floor(int64_t floor_ms) {
+  if (floor_ms <= floor_ms_) return;
+  floor_ms_ = floor_ms;
+  for (auto it = rows_.begin(); it != rows_.end();) {
+    const auto& [key, row] = *it++;
+    if (row.removed() && is_below(row, floor_ms_))
+      set_row(*erased_.insert(key).first, std::nullopt);
+  }
+}
+
+// Each node of the majority takes the fence before it answers. So this node then has every row
+// below the floor that was or will be acknowledged.
+Task<Status> ControlStore::raise_floor(TimePoint deadline) {
+  const bool is_due =
+      tombstones_ >= limits.tombstones || (tombstones_ > 0 && rows_.size() >= limits.rows);
+  if (!is_due || !has_level(kAccountsLevel)) co_return Status();
+  std::vector<int64_t> origins;
+  for (const auto& [key, row] : rows_)
+    if (row.removed() && is_erasable(key.first)) origins.push_back(origin_of(row));
+  std::ranges::sort(origins);
+  const int64_t floor_ms = origins[origins.size() / 2];
+  rows::ControlMessage proposal;
+  rows::ControlRow& row = *proposal.add_rows();
+  row.set_table(kFenceTable);
+  set_rank(row, {floor_ms, 0, peers_.self()});
+  CO_TRY_STATUS(co_await merge(std::move(proposal)));
+  CO_TRY_STATUS(co_await confirm(deadline));
+  adopt_floor(floor_ms);
+  co_return co_await store();
 }
 
 // ---- is this all?
@@ -450,8 +672,9 @@ Task<Status> ControlStore::compare_with_majority(TimePoint deadline) {
   const std::vector<NodeId> same = co_await await_majority(
       runtime_.clock, scope_, compared, members.sets, peers_.self(), kConfirmGrace);
   if (members.sets.quorum(same) && topology_.layout()->epoch == members.epoch) co_return Status();
-  co_return fail(ErrorCode::kUnavailable,
-                 "too few nodes answer to know whether this node has all users and keys");
+  co_return fail(
+      ErrorCode::kUnavailable,
+      "cannot reach a majority of the nodes to confirm that users and keys are up to date");
 }
 
 Task<Status> ControlStore::confirm(TimePoint deadline) {
@@ -463,7 +686,7 @@ Task<Status> ControlStore::confirm(TimePoint deadline) {
       std::shared_ptr<Event> over = rounds_.over;
       bool in_time = co_await over->wait_until(runtime_.clock, deadline);
       if (!in_time)
-        co_return fail(ErrorCode::kUnavailable, "the other nodes do not answer in time");
+        co_return fail(ErrorCode::kUnavailable, "the other nodes did not respond in time");
       continue;
     }
     ++rounds_.begun;
@@ -501,7 +724,9 @@ Task<Status> ControlStore::compare_with_all() {
                                      [&](const Member& one) { return one.id == peers_.self(); });
   co_await lock_.clean_up();
   Status last;
-  if (!unstored_.empty()) last = co_await store();
+  if (!unstored_.empty() || !erased_.empty()) last = co_await store();
+  if (last && is_member && is_first_live_member(topology_))
+    last = co_await raise_floor(runtime_.clock.after(kRaiseTimeout));
   for (const Member& member : members) {
     if (member.id == peers_.self() || !topology_.alive(member.id)) continue;
     const bool distant = topology_.is_distant(member.id);

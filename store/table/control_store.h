@@ -7,8 +7,14 @@
 //
 // What a node holds may be old: it was away, or a push did not reach it. A majority of the members
 // that say, under one layout epoch, that they have nothing more proves that it is not (confirm()).
+//
+// Rows are ordered by their origin, then by their stamp. put() and remove() begin a new origin,
+// whereas replace() keeps that of the row it edits. Tombstones of accounts are erased up to a
+// floor: a node that has no row for a key treats it as deleted at its floor
+// (docs/internals/adr/0037-accounts.md).
 #pragma once
 
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -31,6 +37,20 @@
 
 namespace covey {
 
+// A condition on other rows than the one that is replaced, such as that a name is unused. Calls
+// with the same `lock` exclude each other.
+struct ControlGuard {
+  std::string lock;
+  std::function<Status()> check;  // null: no condition
+};
+
+struct ControlLimits {
+  // Beyond this, put() and replace() create no row. Rows of other nodes and revocations are
+  // accepted up to twice as many.
+  size_t rows = 100'000;
+  size_t tombstones = 10'000;  // of accounts; then the older half is erased
+};
+
 class ControlStore : public ControlTables, public PeerHandler {
  public:
   static constexpr TimePoint kNoDeadline{INT64_MAX};  // each call to a peer has a limit of its own
@@ -38,6 +58,8 @@ class ControlStore : public ControlTables, public PeerHandler {
   // Everything outlives it. Registers itself as the handler of PeerService::kControl. `scope`
   // takes the calls that a majority has overtaken, and is joined before this object is destroyed.
   ControlStore(Runtime runtime, Scope& scope, Kv& kv, Peers& peers, const Topology& topology);
+
+  ControlLimits limits;
 
   // Reads what this node has. Before anything else.
   Status load();
@@ -65,27 +87,56 @@ class ControlStore : public ControlTables, public PeerHandler {
                        TimePoint deadline) override;
   void on_change(std::string table, std::function<void(std::string_view key)> watcher) override;
 
+  // replace() under a further condition. Errors: also those of the guard.
+  Task<Status> replace_if(ControlWrite write, std::optional<std::string> expected,
+                          ControlGuard guard, TimePoint deadline);
+  // put() and remove() of several rows, which take effect together, even if the tables are full.
+  Task<Status> write_all(std::vector<ControlWrite> writes, TimePoint deadline);
+  bool has_tombstone(std::string_view table, std::string_view key) const;
+  // Whether another node wrote the row or tombstone.
+  bool is_foreign(std::string_view table, std::string_view key) const;
+  // Whether the cluster has reached this level (proto/protocol.h).
+  bool has_level(uint32_t level) const;
+
+  // Erases the older tombstones of accounts if `limits` call for it. The job does this on one node,
+  // but any number may. Errors: as confirm().
+  Task<Status> raise_floor(TimePoint deadline);
+  int64_t floor_ms() const { return floor_ms_; }
+  size_t row_count() const { return rows_.size(); }  // including tombstones
+
   Task<Result<PeerMessage>> serve(NodeId from, PeerMessage request) override;
 
  private:
   using RowKey = std::pair<std::string, std::string>;  // table, key
 
-  Result<rows::ControlRow> new_row(std::string table, std::string key,
-                                   std::optional<std::string> value) const;
-  Task<Status> write(rows::ControlRow row, TimePoint deadline);
-  Task<Status> write_as(rows::ControlRow row, HlcStamp rank, TimePoint deadline);
+  using Rows = std::map<RowKey, rows::ControlRow>;
+
+  Status check_room(const ControlWrite& write) const;
+  Result<rows::ControlRow> stamped_row(ControlWrite write);
+  Task<Status> write_locked(ControlWrite write, std::optional<std::string> expected);
+  Task<Status> write(std::vector<rows::ControlRow> rows, TimePoint deadline);
   // Majority of the members, of both sets while joint. kStale: the layout has changed meanwhile.
-  Task<Status> push(rows::ControlRow row, TimePoint deadline);
-  // Takes the rows that are newer than ours; durable when it completes.
-  Task<Status> merge(std::vector<rows::ControlRow> rows);
+  Task<Status> push(rows::ControlMessage push, TimePoint deadline);
+  // The highest floor that a node has proposed; null: none.
+  const rows::ControlRow* fence() const;
+  Status check_fence(const rows::ControlMessage& push) const;
+  // Takes the rows that are newer than ours, and drops those that the sender of a page has erased;
+  // durable when it completes. REQUIRES: a page with a higher floor has all rows of its sender.
+  Task<Status> merge(rows::ControlMessage message);
+  std::vector<RowKey> erased_by_sender(const rows::ControlMessage& page) const;
+  // nullopt erases the row.
+  void set_row(const RowKey& key, std::optional<rows::ControlRow> row);
+  void adopt_floor(int64_t floor_ms);
   // Every row that was in memory before the call is durable when it completes.
   Task<Status> store();
   Task<Result<rows::ControlMessage>> digest_of(NodeId peer, uint32_t epoch, TimePoint deadline);
+  Task<Status> pull(NodeId peer, TimePoint deadline);
   // Pushes all rows to `peer`, unless it has the same.
   Task<Status> hand_over(NodeId peer);
   Task<Status> compare_with_majority(TimePoint deadline);
   Task<Status> compare_with_all();
   uint64_t digest() const;
+  Rows::const_iterator row_after(std::string_view place) const;
   rows::ControlMessage page_after(std::string after) const;
 
   Runtime runtime_;
@@ -94,11 +145,15 @@ class ControlStore : public ControlTables, public PeerHandler {
   Peers& peers_;
   const Topology& topology_;
   Hlc hlc_;
-  std::map<RowKey, rows::ControlRow> rows_;
+  Rows rows_;
+  size_t tombstones_ = 0;  // that may be erased
+  uint64_t hash_sum_ = 0;  // of rows_
+  int64_t floor_ms_ = 0, stored_floor_ms_ = 0;
   // Rows that Kv has not taken yet. They are in force, so that a slow disk keeps no deleted key
   // alive, but this node acknowledges nothing until they are stored.
   std::set<RowKey> unstored_;
-  mutable std::optional<uint64_t> digest_;  // of rows_
+  std::set<RowKey> erased_;                 // tombstones that Kv keeps until it has the floor
+  mutable std::optional<uint64_t> digest_;  // of rows_, below kAccountsLevel
   struct Rounds {                           // comparisons by confirm(), counted; one at a time
     uint64_t begun = 0, ended = 0, good = 0;
     TimePoint not_before;

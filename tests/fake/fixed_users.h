@@ -35,18 +35,6 @@ class FixedUsers : public Users {
     return all;
   }
   Task<Status> confirm(TimePoint) override { co_return Status(); }
-  Task<Status> put(AccessKey key, TimePoint) override {
-    keys_[key.access_key] = std::move(key);
-    co_return Status();
-  }
-  Task<Status> change(AccessKey key, TimePoint) override {
-    keys_[key.access_key] = std::move(key);
-    co_return Status();
-  }
-  Task<Status> remove(std::string access_key, TimePoint) override {
-    keys_.erase(access_key);
-    co_return Status();
-  }
 
  private:
   std::map<std::string, AccessKey> keys_;

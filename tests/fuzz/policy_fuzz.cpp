@@ -4,7 +4,7 @@
 // sources: s3gw/http/request.cpp store/objects/model/checksum.cpp store/objects/model/digest.cpp
 // sources: s3gw/auth/signer.cpp store/iam/*.cpp store/crypt/cluster_sealer.cpp
 // sources: store/crypt/sealed_text.cpp store/policy/*.cpp proto/iam.proto
-// sources: base/async/event.cpp store/table/control_edit.cpp
+// sources: base/async/event.cpp
 // packages: libsodium libcrypto libxxhash protobuf
 #include <sodium.h>
 

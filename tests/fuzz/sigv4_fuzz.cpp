@@ -1,7 +1,7 @@
 // Authentication of any request head: method, target and headers are lines of the input. Nobody
 // gets in.
 //
-// sources: base/async/event.cpp store/table/control_edit.cpp
+// sources: base/async/event.cpp
 // packages: libsodium libcrypto libxxhash libisal protobuf
 // sources: s3gw/auth/authenticate.cpp s3gw/auth/encode.cpp s3gw/auth/query_headers.cpp
 // sources: s3gw/auth/sigv2.cpp s3gw/auth/sigv4.cpp s3gw/errors/errors.cpp

@@ -1,7 +1,6 @@
 // The sections policy, group and user: the rows of IAM.
 #include <fmt/format.h>
 
-#include "admin/policies_api.h"
 #include "features/apply/sections/section.h"
 #include "s3gw/http/header_text.h"
 #include "store/objects/quotas/quotas.h"
@@ -12,7 +11,6 @@ namespace {
 
 // Of policies and groups, which at AWS belong to the account of whoever makes them.
 constexpr const char* kFileAccount = "000000000000";
-constexpr int kFilePolicyVersionsMax = 5;
 constexpr size_t kFileOwnPoliciesMax = 9;  // one more is left for disabling, or ending sessions
 
 // An account is given by its user, if it has one: it follows from the user's id.
@@ -56,11 +54,17 @@ rows::IamRow new_identity(const Inventory& inventory, const EntryChange& change,
   return row;
 }
 
-Status check_user_document(std::string_view field, const std::string& document) {
-  const Result<Policy> policy = Policy::read(document);
-  const Status good = policy ? check_user_policy(*policy) : tl::unexpected(policy.error());
+Status check_document_field(std::string_view field, const std::string& document) {
+  const Status good = check_user_document(document);
   if (!good) return wrong_field(field, good.error().message);
   return {};
+}
+
+Task<Status> remove_identity(const AdminCore& core, IamKind kind, std::string name) {
+  const IamRef row = core.accounts.iam().find(kind, name);
+  if (!row) co_return Status();
+  co_return co_await core.accounts.remove(kind, *row, Belongings::kDelete, core.buckets,
+                                          core.soon());
 }
 
 // ---- policies
@@ -79,32 +83,32 @@ LiveEntries read_policies(Inventory& inventory) {
 
 Status check_policy_entry(const Inventory& inventory, const Doc& cluster, EntryChange& change) {
   TRY_STATUS(check_identity(inventory, cluster, IamKind::kPolicy, change));
-  return change.differs("document") ? check_user_document("document", change["document"])
+  return change.differs("document") ? check_document_field("document", change["document"])
                                     : Status();
 }
 
+// Like the other sections, it writes only what the plan changes. Another request may have changed
+// the rest since.
 Task<Status> write_policy_entry(const Inventory& inventory, const EntryChange& change) {
-  Iam& iam = inventory.core.accounts.iam();
-  const IamRef old = iam.find(IamKind::kPolicy, change.name);
+  const AdminCore& core = inventory.core;
+  const IamRef old = core.accounts.iam().find(IamKind::kPolicy, change.name);
+  if (!old && !change.is_new) co_return deleted_meanwhile();
   rows::IamRow row =
       old ? *old
           : new_identity(inventory, change, id_from_name("policy/" + change.name), kFileAccount);
-  row.set_description(change.text("description"));
-  row.set_updated_ms(inventory.core.clock.wall_now().ms);
+  if (change.differs("description")) row.set_description(change.text("description"));
+  row.set_updated_ms(core.clock.wall_now().ms);
   if (change.differs("document")) {
-    if (row.versions_size() >= kFilePolicyVersionsMax) row.mutable_versions()->DeleteSubrange(0, 1);
+    if (row.versions_size() >= kPolicyVersionsMax) row.mutable_versions()->DeleteSubrange(0, 1);
     row.clear_document();
-    row.set_last_version(row.last_version() + 1), row.set_version(row.last_version());
-    rows::IamRow::Version& version = *row.add_versions();
-    version.set_number(row.version()), version.set_created_ms(row.updated_ms());
-    version.set_document(change.text("document"));
+    add_policy_version(row, change.text("document"), core.clock.wall_now(), true);
   }
-  co_return co_await iam.put(IamKind::kPolicy, std::move(row), inventory.core.soon());
+  if (old) co_return co_await core.accounts.change(IamKind::kPolicy, std::move(row), core.soon());
+  co_return co_await core.accounts.create(IamKind::kPolicy, std::move(row), core.soon());
 }
 
 Task<Status> remove_policy_entry(const Inventory& inventory, std::string name) {
-  return inventory.core.accounts.iam().remove(IamKind::kPolicy, std::move(name),
-                                              inventory.core.soon());
+  return remove_identity(inventory.core, IamKind::kPolicy, std::move(name));
 }
 
 Task<Result<std::string>> why_policy_kept(const Inventory& inventory, std::string name) {
@@ -123,10 +127,6 @@ bool is_ready_copy(const Iam& iam, const std::string& name, const std::string& d
          document == compact_document(ready_made_policy(name));
 }
 
-bool is_reserved_policy(const std::string& name) {
-  return name == kRevocationPolicy || std::ranges::count(kDisabledPolicies, name) > 0;
-}
-
 Doc held_policies(Accounts& accounts, const std::string& id) {
   std::set<std::string> names;
   Doc documents = Doc::object();
@@ -138,7 +138,7 @@ Doc held_policies(Accounts& accounts, const std::string& id) {
         compact_document(accounts.policies().document(id, name).value_or(""));
     if (is_ready_copy(accounts.iam(), name, document))
       names.insert(name);
-    else if (!is_reserved_policy(name))
+    else if (!is_revocation_policy(name))
       documents[name] = document;
   }
   return {
@@ -159,9 +159,9 @@ Status check_held_policies(const Doc& cluster, EntryChange& change) {
     }
     documents[name] = document;
     if (document == change.before.at("inline_policies").value(name, Doc())) continue;
-    if (!is_iam_name(name) || is_reserved_policy(name))
+    if (!is_iam_name(name) || is_revocation_policy(name))
       return wrong_field("inline_policies", name + " cannot be the name of a policy");
-    TRY_STATUS(check_user_document("inline_policies", document));
+    TRY_STATUS(check_document_field("inline_policies", document));
   }
   for (const std::string& name : names)
     if (is_ready(name) && documents.contains(name))
@@ -176,45 +176,53 @@ Status check_held_policies(const Doc& cluster, EntryChange& change) {
   return {};
 }
 
+// The items that the list or map `field` has in `from`, but not in `to`.
+std::vector<std::string> only_in(const Doc& from, const Doc& to, std::string_view field) {
+  std::vector<std::string> names;
+  const Doc &mine = from.at(field), &others = to.at(field);
+  for (const auto& item : mine.items()) {
+    const std::string name = mine.is_array() ? item.value().get<std::string>() : item.key();
+    if (mine.is_array() ? !has_item(others, name) : !others.contains(name)) names.push_back(name);
+  }
+  return names;
+}
+
 // It adds before it removes: a user without any policy may do more than one with a strict policy.
 Task<Status> write_held_policies(const AdminCore& core, std::string id, const EntryChange& change) {
-  Iam& iam = core.accounts.iam();
-  UserPolicies& policies = core.accounts.policies();
+  Accounts& accounts = core.accounts;
+  const Iam& iam = accounts.iam();
   if (change.differs("disabled") && change.flag("disabled")) {
-    CO_TRY_STATUS(co_await policies.set_disabled(id, true, core.soon()));
+    CO_TRY_STATUS(co_await accounts.set_disabled(id, true, core.soon()));
   }
-  auto own = change["inline_policies"].get<std::map<std::string, std::string>>();
-  const std::vector<std::string> attached = iam.links(Iam::Link::kPolicy, id);
-  std::set<std::string> arns;
-  for (const std::string name : change["policies"]) {
+  for (const std::string& name : only_in(change.after, change.before, "policies")) {
     const std::string arn = policy_arn(iam, name);
-    const bool is_attached = std::ranges::count(attached, arn) > 0;
-    if (!is_attached && arn.starts_with(kAwsPolicy) && arn != name) {
-      own.emplace(name, ready_made_policy(name));
-      continue;
-    }
-    arns.insert(arn);
-    if (!is_attached) {
-      CO_TRY_STATUS(co_await iam.add(Iam::Link::kPolicy, id, arn, core.soon()));
-    }
+    if (arn.empty()) co_return deleted_meanwhile("policy " + name);
+    const std::string ready(arn.starts_with(kAwsPolicy) ? ready_made_policy(name) : "");
+    Task<Status> adding = ready.empty() ? accounts.link(Iam::Link::kPolicy, id, arn, core.soon())
+                                        : accounts.put_policy(id, name, ready, core.soon());
+    CO_TRY_STATUS(co_await std::move(adding));
   }
-  for (const auto& [name, document] : own) {
-    if (compact_document(policies.document(id, name).value_or("")) == compact_document(document))
-      continue;
-    CO_TRY_STATUS(co_await policies.put(id, name, document, core.soon()));
+  const auto documents = change["inline_policies"].get<std::map<std::string, std::string>>();
+  for (const auto& [name, document] : documents) {
+    if (change.before.at("inline_policies").value(name, "") == document) continue;
+    CO_TRY_STATUS(co_await accounts.put_policy(id, name, document, core.soon()));
   }
-  for (const std::string& arn : attached) {
-    if (arns.contains(arn)) continue;
-    CO_TRY_STATUS(co_await iam.cut(Iam::Link::kPolicy, id, arn, core.soon()));
+  std::vector<std::string> dropped = only_in(change.before, change.after, "policies");
+  for (const std::string& arn : iam.links(Iam::Link::kPolicy, id)) {
+    if (std::ranges::count(dropped, policy_label(iam, arn)) == 0) continue;
+    CO_TRY_STATUS(co_await accounts.unlink(Iam::Link::kPolicy, id, arn, core.soon()));
   }
-  const auto held = policies.own(id);
-  const PolicySet before = held ? *held : PolicySet();
-  for (const auto& [name, policy] : before) {
-    if (own.contains(name) || is_reserved_policy(name)) continue;
-    CO_TRY_STATUS(co_await policies.remove(id, name, core.soon()));
+  // An inline policy may have the name of a managed one, or take the place of a ready-made one.
+  std::erase_if(dropped, [&](const std::string& name) { return documents.contains(name); });
+  for (const std::string& name : only_in(change.before, change.after, "inline_policies"))
+    if (!has_item(change["policies"], name) || !policy_arn(iam, name).starts_with(kAwsPolicy))
+      dropped.push_back(name);
+  for (const std::string& name : dropped) {
+    if (!accounts.policies().document(id, name)) continue;
+    CO_TRY_STATUS(co_await accounts.remove_policy(id, name, core.soon()));
   }
   if (!change.differs("disabled") || change.flag("disabled")) co_return Status();
-  co_return co_await policies.set_disabled(id, false, core.soon());
+  co_return co_await accounts.set_disabled(id, false, core.soon());
 }
 
 // ---- groups
@@ -235,21 +243,16 @@ Status check_group(const Inventory& inventory, const Doc& cluster, EntryChange& 
 }
 
 Task<Status> write_group(const Inventory& inventory, const EntryChange& change) {
-  Iam& iam = inventory.core.accounts.iam();
-  const IamRef old = iam.find(IamKind::kGroup, change.name);
+  const IamRef old = inventory.core.accounts.iam().find(IamKind::kGroup, change.name);
+  if (!old && !change.is_new) co_return deleted_meanwhile();
   const rows::IamRow row =
       old ? *old
           : new_identity(inventory, change, id_from_name("group/" + change.name), kFileAccount);
   if (!old) {
-    CO_TRY_STATUS(co_await iam.put(IamKind::kGroup, row, inventory.core.soon()));
+    CO_TRY_STATUS(
+        co_await inventory.core.accounts.create(IamKind::kGroup, row, inventory.core.soon()));
   }
   co_return co_await write_held_policies(inventory.core, row.id(), change);
-}
-
-Task<Status> remove_identity(const AdminCore& core, IamKind kind, std::string name) {
-  const IamRef row = core.accounts.iam().find(kind, name);
-  if (!row) co_return Status();
-  co_return co_await core.accounts.erase(kind, row, core.clock.after(std::chrono::seconds(30)));
 }
 
 Task<Status> remove_group(const Inventory& inventory, std::string name) {
@@ -310,36 +313,33 @@ Status check_user(const Inventory& inventory, const Doc& cluster, EntryChange& c
 
 Task<Status> write_user_entry(const Inventory& inventory, const EntryChange& change) {
   const AdminCore& core = inventory.core;
-  Iam& iam = core.accounts.iam();
   const std::string id = inventory.users.id_of(change.name);
-  if (change.is_new) {
+  if (!core.accounts.users().display_name(id)) {
+    if (!change.is_new) co_return deleted_meanwhile();
     rows::IamRow row = new_identity(inventory, change, id, account_of(id));
     if (change["name"] != "") row.set_name(change.text("name"));
     row.set_minio_root(inventory.users.id_of(change["minio_root"]));
-    CO_TRY_STATUS(co_await iam.put(IamKind::kUser, std::move(row), core.soon()));
+    // An export may contain several users of one name.
+    const bool is_named = change["id"] == "" && change["name"] == "";
+    CO_TRY_STATUS(co_await core.accounts.create(IamKind::kUser, std::move(row), core.soon(),
+                                                is_named ? NameClash::kExact : NameClash::kNone));
   }
-  const std::set<std::string> before = groups_of_user(iam, id);
-  for (const std::string group : change["groups"]) {
-    if (before.contains(group)) continue;
-    CO_TRY_STATUS(co_await iam.add(Iam::Link::kGroup, id, group, core.soon()));
+  for (const std::string& group : only_in(change.after, change.before, "groups")) {
+    CO_TRY_STATUS(co_await core.accounts.link(Iam::Link::kGroup, id, group, core.soon()));
   }
   CO_TRY_STATUS(co_await write_held_policies(core, id, change));
-  for (const std::string& group : before) {
-    if (has_item(change["groups"], group)) continue;
-    CO_TRY_STATUS(co_await iam.cut(Iam::Link::kGroup, id, group, core.soon()));
+  for (const std::string& group : only_in(change.before, change.after, "groups")) {
+    CO_TRY_STATUS(co_await core.accounts.unlink(Iam::Link::kGroup, id, group, core.soon()));
   }
-  const Quota quota{change.limit("quota"), change.limit("quota_objects")};
+  Quota quota = inventory.sources.quotas.of_user(id);
+  if (change.differs("quota")) quota.bytes = change.limit("quota");
+  if (change.differs("quota_objects")) quota.objects = change.limit("quota_objects");
   if (quota == inventory.sources.quotas.of_user(id)) co_return Status();
   co_return co_await inventory.sources.quotas.set_user(id, quota, core.soon());
 }
 
 Task<Status> remove_user(const Inventory& inventory, std::string name) {
-  const std::string id = inventory.users.id_of(name);
-  const Quota none;
-  if (inventory.sources.quotas.of_user(id)) {
-    CO_TRY_STATUS(co_await inventory.sources.quotas.set_user(id, none, inventory.core.soon()));
-  }
-  co_return co_await remove_identity(inventory.core, IamKind::kUser, id);
+  return remove_identity(inventory.core, IamKind::kUser, inventory.users.id_of(name));
 }
 
 }  // namespace

@@ -1,6 +1,5 @@
 // The section key.
 #include "admin/key_policy.h"
-#include "admin/policies_api.h"
 #include "features/apply/sections/section.h"
 #include "s3gw/http/header_text.h"
 #include "store/objects/users/key_terms.h"
@@ -55,39 +54,37 @@ Status check_key(const Inventory& inventory, const Doc& cluster, EntryChange& ch
   return {};
 }
 
+// Writes only the fields that the plan changes. Another request may have changed the others since.
 Task<Status> write_key_entry(const Inventory& inventory, const EntryChange& change) {
   const AdminCore& core = inventory.core;
-  KeyUsers& keys = core.accounts.users();
-  const std::optional<AccessKey> old = keys.find(change.name);
-  if (old && change.is_new && old->user_id != inventory.users.id_of(change["user"]))
-    co_return fail(ErrorCode::kAlreadyExists, "it was just created for another user");
-  AccessKey key =
-      old.value_or(AccessKey{.access_key = change.name, .created = {change.created_ms}});
+  const std::string user = inventory.users.id_of(change["user"]);
+  const std::optional<AccessKey> old = core.accounts.users().find(change.name);
+  if (!old && !change.is_new) co_return deleted_meanwhile();
+  if (old && old->user_id != user)
+    co_return fail(ErrorCode::kAlreadyExists, "a concurrent request created it for another user");
+  AccessKey key = old ? *old : core.accounts.new_key(user);
   KeyTerms terms = terms_of(key);
   if (!old) {
-    key.user_id = inventory.users.id_of(change["user"]);
-    const IamRef user = core.accounts.iam().find(IamKind::kUser, key.user_id);
-    key.display_name = change.text("name");
-    if (key.display_name.empty())
-      key.display_name = user ? user->name() : core.names.name_of(key.user_id);
+    key.access_key = change.name, key.created = {change.created_ms};
+    if (change["name"] != "") key.display_name = change.text("name");
     terms.minio_root = inventory.users.id_of(change["minio_root"]);
   }
-  key.secret_key = change.text("secret"), key.create_buckets = change.flag("create_buckets");
-  terms.policy = change.text("policy"), terms.disabled = change.flag("disabled");
-  terms.ends = {static_cast<int64_t>(change.number("expires"))};
-  terms.label = change.text("label"), terms.description = change.text("description");
+  auto sets = [&](std::string_view field) { return !old || change.differs(field); };
+  if (sets("secret")) key.secret_key = change.text("secret");
+  if (sets("create_buckets")) key.create_buckets = change.flag("create_buckets");
+  if (sets("policy")) terms.policy = change.text("policy");
+  if (sets("disabled")) terms.disabled = change.flag("disabled");
+  if (sets("expires")) terms.ends = {static_cast<int64_t>(change.number("expires"))};
+  if (sets("label")) terms.label = change.text("label");
+  if (sets("description")) terms.description = change.text("description");
   set_terms(key, std::move(terms));
-  if (!old) co_return co_await keys.put(std::move(key), core.soon());
-  // Whoever had the old secret may have made sessions with it.
-  if (old->secret_key != key.secret_key) {
-    CO_TRY_STATUS(co_await revoke_sessions(core.accounts.policies(), key.user_id,
-                                           core.clock.wall_now(), core.soon()));
-  }
-  co_return co_await keys.change(std::move(key), core.soon());
+  if (old) co_return co_await core.accounts.change_key(std::move(key), core.soon());
+  if (!core.accounts.users().display_name(user)) co_return deleted_meanwhile("its user");
+  co_return co_await core.accounts.create_key(std::move(key), core.soon());
 }
 
 Task<Status> remove_key(const Inventory& inventory, std::string name) {
-  return inventory.core.accounts.users().remove(std::move(name), inventory.core.soon());
+  return inventory.core.accounts.delete_key(std::move(name), inventory.core.soon());
 }
 
 }  // namespace

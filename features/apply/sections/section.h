@@ -63,6 +63,9 @@ inline tl::unexpected<Error> wrong_field(std::string_view field, std::string why
 }
 // The same for a check that speaks of the options of a command: "--max-length" becomes a field.
 tl::unexpected<Error> in_file_terms(Error error);
+inline tl::unexpected<Error> deleted_meanwhile(const std::string& what = "it") {
+  return fail(ErrorCode::kNotFound, what + " was deleted by a concurrent request");
+}
 // As policy_label() will give it. `cluster`: as for Section::check.
 std::string short_policy_name(const Doc& cluster, const std::string& name);
 inline Doc limit_value(const std::optional<uint64_t>& limit) { return limit ? Doc(*limit) : Doc(); }

@@ -86,6 +86,7 @@ Task<Result<api::FolderSession>> FolderApi::admit(api::FolderRequest request) {
          co_await sources_.accounts.session_keys().to_seal(sources_.soon()));
   Session session;
   session.principal = key.user_id, session.made_with = key.access_key;
+  session.secret_version = key.secret_version;
   session.issued = clock.wall_now();
   session.ends = {session.issued.ms + kFolderSessionSeconds * 1000};
   session.policy = folder_policy(name);

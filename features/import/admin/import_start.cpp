@@ -101,7 +101,7 @@ Task<Result<std::string>> ImportApi::make_owner(rows::ImportRow import) {
   AccessKey key = KeyUsers::generate(import.old().access_key(), sources_.clock.wall_now());
   key.access_key = import.old().access_key(), key.secret_key = import.old().secret_key();
   const std::string id = key.user_id;
-  const Status stored = co_await sources_.accounts.users().put(std::move(key), sources_.soon());
+  const Status stored = co_await sources_.accounts.create_key(std::move(key), sources_.soon());
   if (stored) co_return id;
   co_return fail(stored.code(), fmt::format("cannot create a user from the source store's access "
                                             "key: {}. Specify the bucket owner with --owner USER",

@@ -13,6 +13,7 @@ namespace {
 constexpr char kBroughtTable[] = "from-import";
 constexpr Duration kUserWriteWithin = std::chrono::seconds(10);
 constexpr size_t kUserWritesAtOnce = 16;
+constexpr int kUserPlansMax = 3;
 
 std::string brought_row(const SyncedKey& key) { return key.first + "/" + key.second; }
 
@@ -58,19 +59,20 @@ Task<Result<UsersHere>> read_users_here(Runtime runtime, Accounts& accounts,
 // Makes the rows of one import equal to the wanted ones.
 class ImportedUserWriter {
  public:
-  ImportedUserWriter(Runtime runtime, Accounts& accounts, std::string import_id)
-      : runtime_(runtime), accounts_(accounts), import_id_(std::move(import_id)) {}
+  ImportedUserWriter(Runtime runtime, Accounts& accounts, std::string import_id,
+                     const UsersHere& here)
+      : runtime_(runtime), accounts_(accounts), import_id_(std::move(import_id)), here_(here) {}
 
-  // Keys go first and come last, so no key works with half of its policies. The arguments outlive
-  // the task.
-  Task<Status> write(const UsersHere& here, const SyncedRows& wanted) {
+  // Keys go first and come last, so no key works with half of its policies. `wanted` outlives the
+  // task. Errors: kConflict (a row is no longer as in `here`).
+  Task<Status> write(const SyncedRows& wanted) {
     std::vector<Change> lost_keys, rights, lost_rights, keys;
-    for (const SyncedKey& key : here.brought)
+    for (const SyncedKey& key : here_.brought)
       if (!wanted.contains(key))
         (key.first == kSyncedKeys ? lost_keys : lost_rights).push_back({key});
     for (const auto& [key, row] : wanted) {
-      const auto known = here.rows.find(key);
-      if (known == here.rows.end() || (known->second != row && here.brought.contains(key)))
+      const auto known = here_.rows.find(key);
+      if (known == here_.rows.end() || (known->second != row && here_.brought.contains(key)))
         (key.first == kSyncedKeys ? keys : rights).push_back({key, row.value});
     }
     CO_TRY_STATUS(co_await write_all(std::move(lost_keys)));
@@ -95,13 +97,20 @@ class ImportedUserWriter {
       if (tables.get(kBroughtTable, mark) != import_id_) {
         CO_TRY_STATUS(co_await tables.put(kBroughtTable, mark, import_id_, soon()));
       }
-      co_return co_await put_user_row(tables, accounts_.users(), change.key, *change.value, soon());
+      const Status done =
+          co_await write_user_row(accounts_, here_.rows, change.key, change.value, soon());
+      // An operator has created the row meanwhile, so it is not the import's.
+      if (done.is(ErrorCode::kConflict) && !here_.rows.contains(change.key)) {
+        CO_TRY_STATUS(co_await tables.remove(kBroughtTable, mark, soon()));
+      }
+      co_return done;
     }
     // An operator may have made a key in the place of one that was brought.
     const auto key =
         change.key.first == kSyncedKeys ? accounts_.users().find(change.key.second) : std::nullopt;
     if (!key || is_from_minio(key->terms)) {
-      CO_TRY_STATUS(co_await tables.remove(change.key.first, change.key.second, soon()));
+      CO_TRY_STATUS(
+          co_await write_user_row(accounts_, here_.rows, change.key, std::nullopt, soon()));
     }
     co_return co_await tables.remove(kBroughtTable, mark, soon());
   }
@@ -114,6 +123,7 @@ class ImportedUserWriter {
   Runtime runtime_;
   Accounts& accounts_;
   std::string import_id_;
+  const UsersHere& here_;
 };
 
 }  // namespace
@@ -133,18 +143,22 @@ Task<Result<MinioUsersSurvey>> MinioUsers::survey() {
 
 Task<Result<std::string>> MinioUsers::bring(MinioExpiries::Extent extent) {
   CO_TRY(const MinioExport minio, co_await read_users_there(extent));
-  CO_TRY(const UsersHere here, co_await read_users_here(runtime_, accounts_, import_.id()));
-  CO_TRY(const MinioPlan plan, plan_minio_users(minio, import_, here, runtime_.clock.wall_now()));
-  ImportedUserWriter writer(runtime_, accounts_, import_.id());
-  CO_TRY_STATUS(co_await writer.write(here, plan.wanted));
-  co_return plan.root;
+  for (int attempt = 1;; ++attempt) {
+    CO_TRY(const UsersHere here, co_await read_users_here(runtime_, accounts_, import_.id()));
+    CO_TRY(const MinioPlan plan, plan_minio_users(minio, import_, here, runtime_.clock.wall_now()));
+    ImportedUserWriter writer(runtime_, accounts_, import_.id(), here);
+    const Status done = co_await writer.write(plan.wanted);
+    if (done) co_return plan.root;
+    if (!done.is(ErrorCode::kConflict) || attempt == kUserPlansMax)
+      co_return tl::unexpected(done.error());
+  }
 }
 
 Task<Status> remove_minio_users(Runtime runtime, Accounts& accounts, std::string import_id) {
   CO_TRY(const UsersHere here, co_await read_users_here(runtime, accounts, import_id));
   const SyncedRows none;
-  ImportedUserWriter writer(runtime, accounts, std::move(import_id));
-  co_return co_await writer.write(here, none);
+  ImportedUserWriter writer(runtime, accounts, std::move(import_id), here);
+  co_return co_await writer.write(none);
 }
 
 }  // namespace covey

@@ -8,7 +8,7 @@ namespace covey {
 
 // Adding members makes the group. Removing none removes the group.
 McReply mc_update_group(McCall& mc) {
-  Iam& iam = mc.accounts.iam();
+  const Iam& iam = mc.accounts.iam();
   const std::string name = json_text(mc.body, "group");
   const bool removes = foreign_field(mc.body, "isRemove") == true;
   std::vector<IamRef> members;
@@ -18,21 +18,20 @@ McReply mc_update_group(McCall& mc) {
   }
   if (!removes && !mc.find(IamKind::kGroup, name)) {
     CO_TRY(rows::IamRow row, mc.make(IamKind::kGroup, name));
-    CO_TRY_STATUS(co_await iam.put(IamKind::kGroup, std::move(row), mc.call.soon()));
+    CO_TRY_STATUS(co_await mc.accounts.create(IamKind::kGroup, std::move(row), mc.call.soon()));
   }
   CO_TRY(const IamRef group, mc.get(IamKind::kGroup, name));
   const std::vector<std::string> before = iam.linked(Iam::Link::kGroup, group->name());
   if (removes && members.empty()) {
-    if (!before.empty())
-      co_return mc_error(ErrorCode::kInvalid, "XMinioAdminGroupNotEmpty",
-                         "The group has members. Remove them first.");
-    CO_TRY_STATUS(co_await mc.accounts.erase(IamKind::kGroup, group, mc.call.long_after()));
+    CO_TRY_STATUS(co_await mc.remove(IamKind::kGroup, group, "XMinioAdminGroupNotEmpty"));
   }
   for (const IamRef& user : members) {
     if (!removes) {
-      CO_TRY_STATUS(co_await iam.add(Iam::Link::kGroup, user->id(), group->name(), mc.call.soon()));
+      CO_TRY_STATUS(
+          co_await mc.accounts.link(Iam::Link::kGroup, user->id(), group->name(), mc.call.soon()));
     } else if (std::ranges::count(before, user->id()) > 0) {
-      CO_TRY_STATUS(co_await iam.cut(Iam::Link::kGroup, user->id(), group->name(), mc.call.soon()));
+      CO_TRY_STATUS(co_await mc.accounts.unlink(Iam::Link::kGroup, user->id(), group->name(),
+                                                mc.call.soon()));
     }
   }
   co_return McJson();

@@ -71,13 +71,7 @@ Result<IamRef> McCall::get(IamKind kind, std::string_view name) const {
 }
 
 Result<rows::IamRow> McCall::make(IamKind kind, const std::string& name) const {
-  rows::IamRow row;
-  const WallTime now = call.wall_now();
-  row.set_id(KeyUsers::generate(name, now).user_id);
-  row.set_name(name);
-  row.set_path("/");
-  row.set_created_ms(now.ms);
-  row.set_account(account_of(kind == IamKind::kUser ? row.id() : root));
+  rows::IamRow row = accounts.new_entity(kind, name, account_of(root));
   if (kind == IamKind::kUser) {
     row.set_minio_root(root);
     return row;
@@ -112,12 +106,6 @@ std::vector<std::string> McCall::groups_of(const rows::IamRow& user) const {
   return names;
 }
 
-std::vector<AccessKey> McCall::keys_of(std::string_view user_id) const {
-  std::vector<AccessKey> keys = accounts.users().list();
-  std::erase_if(keys, [user_id](const AccessKey& key) { return key.user_id != user_id; });
-  return keys;
-}
-
 bool McCall::is_disabled(const rows::IamRow& row) const {
   return covey::is_disabled(accounts.policies().own(row.id()).get());
 }
@@ -125,7 +113,14 @@ bool McCall::is_disabled(const rows::IamRow& row) const {
 Task<Status> McCall::set_status(std::string id, std::string status) {
   if (!has_word("enabled disabled", status))
     co_return mc_invalid("The status is enabled or disabled.");
-  co_return co_await accounts.policies().set_disabled(id, status == "disabled", call.soon());
+  co_return co_await accounts.set_disabled(id, status == "disabled", call.soon());
+}
+
+Task<Status> McCall::remove(IamKind kind, IamRef row, std::string code_if_in_use) {
+  const Status done = co_await accounts.remove(kind, *row, Belongings::kDelete,
+                                               call.store().buckets(), call.long_after());
+  if (!done.is(ErrorCode::kPreconditionFailed)) co_return done;
+  co_return mc_error(ErrorCode::kInvalid, code_if_in_use, as_sentence(done.error().message));
 }
 
 }  // namespace covey

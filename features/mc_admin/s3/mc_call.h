@@ -41,10 +41,11 @@ struct McCall {
   // Of a user or a group.
   std::vector<std::string> policies_of(const rows::IamRow& row) const;
   std::vector<std::string> groups_of(const rows::IamRow& user) const;
-  std::vector<AccessKey> keys_of(std::string_view user_id) const;
   bool is_disabled(const rows::IamRow& row) const;
   // `status`: "enabled" or "disabled".
   Task<Status> set_status(std::string id, std::string status);
+  // Deletes a user, group or policy with all that belongs to it.
+  Task<Status> remove(IamKind kind, IamRef row, std::string code_if_in_use);
 };
 
 // A policy for Covey, from one that was written for MinIO. `account`: as for carry_minio_policy().

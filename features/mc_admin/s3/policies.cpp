@@ -63,14 +63,12 @@ Task<Status> keep_policy(McCall& mc, std::string name, McJson given) {
   const IamRef known = mc.find(IamKind::kPolicy, name);
   Result<rows::IamRow> made = known ? *known : mc.make(IamKind::kPolicy, name);
   CO_TRY(rows::IamRow row, std::move(made));
-  row.set_updated_ms(mc.call.wall_now().ms);
   row.set_document(given.dump());
-  row.clear_versions();
-  auto* version = row.add_versions();
-  version->set_number(1), version->set_document(document),
-      version->set_created_ms(row.updated_ms());
-  row.set_version(1), row.set_last_version(1);
-  co_return co_await mc.accounts.iam().put(IamKind::kPolicy, std::move(row), mc.call.soon());
+  row.clear_versions(), row.clear_last_version();
+  add_policy_version(row, std::move(document), mc.call.wall_now(), true);
+  if (known)
+    co_return co_await mc.accounts.change(IamKind::kPolicy, std::move(row), mc.call.soon());
+  co_return co_await mc.accounts.create(IamKind::kPolicy, std::move(row), mc.call.soon());
 }
 
 // Attaches or detaches policies, and returns the names of those that were not so before.
@@ -80,7 +78,6 @@ Task<Result<std::vector<std::string>>> link_policies(McCall& mc, IamRef holder,
     if (!built_in_policy(name).is_null()) continue;
     CO_TRY(const IamRef exists, mc.get(IamKind::kPolicy, name));
   }
-  Iam& iam = mc.accounts.iam();
   std::vector<std::string> changed;
   for (const std::string& name : names) {
     if ((std::ranges::count(mc.policies_of(*holder), name) > 0) == attach) continue;
@@ -89,8 +86,9 @@ Task<Result<std::vector<std::string>>> link_policies(McCall& mc, IamRef holder,
     }
     CO_TRY(const IamRef policy, mc.get(IamKind::kPolicy, name));
     const std::string arn = iam_arn(IamKind::kPolicy, *policy);
-    Task<Status> change = attach ? iam.add(Iam::Link::kPolicy, holder->id(), arn, mc.call.soon())
-                                 : iam.cut(Iam::Link::kPolicy, holder->id(), arn, mc.call.soon());
+    Task<Status> change =
+        attach ? mc.accounts.link(Iam::Link::kPolicy, holder->id(), arn, mc.call.soon())
+               : mc.accounts.unlink(Iam::Link::kPolicy, holder->id(), arn, mc.call.soon());
     CO_TRY_STATUS(co_await std::move(change));
     changed.push_back(name);
   }
@@ -149,11 +147,7 @@ McReply mc_remove_policy(McCall& mc) {
   const std::string name = mc.param("name");
   if (!built_in_policy(name).is_null()) co_return mc_invalid("A built-in policy stays.");
   CO_TRY(const IamRef policy, mc.get(IamKind::kPolicy, name));
-  Iam& iam = mc.accounts.iam();
-  if (!iam.linked(Iam::Link::kPolicy, iam_arn(IamKind::kPolicy, *policy)).empty())
-    co_return mc_error(ErrorCode::kInvalid, "XMinioIAMPolicyInUse",
-                       "The policy is in use. Detach it first.");
-  CO_TRY_STATUS(co_await iam.remove(IamKind::kPolicy, policy->name(), mc.call.soon()));
+  CO_TRY_STATUS(co_await mc.remove(IamKind::kPolicy, policy, "XMinioIAMPolicyInUse"));
   co_return McJson();
 }
 

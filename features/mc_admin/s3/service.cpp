@@ -52,6 +52,11 @@ constexpr McOperation kMcOperations[] = {
     {"GET", "list-access-keys-bulk", mc_list_access_keys, kMcAnswer},
 };
 
+// A disconnected site can still take access away.
+constexpr std::string_view kMcRevocations =
+    "set-user-status set-group-status update-service-account delete-service-account "
+    "idp/builtin/policy/detach";
+
 std::string mc_text(const McJson& json) {
   return json.is_null() ? "" : json.dump(-1, ' ', false, McJson::error_handler_t::replace);
 }
@@ -177,8 +182,16 @@ class McAdmin final : public MinioAdminApi {
       mc.body = parse_foreign(body);
     }
     call.log_reason = std::string(operation.name) + mc_subject(mc);
-    CO_TRY_STATUS(co_await accounts.users().confirm(call.soon()));
-    CO_TRY(const McJson answer, co_await operation.run(mc));
+    const Status current = co_await accounts.users().confirm(call.soon());
+    if (!current && !has_word(kMcRevocations, operation.name))
+      co_return tl::unexpected(current.error());
+    Result<McJson> done = co_await operation.run(mc);
+    CO_TRY_STATUS(current);  // only a revocation has taken effect
+    // Each operation has checked first. Clients repeat it after a conflict, and then see the
+    // winner.
+    const bool lost_race = done.is(ErrorCode::kAlreadyExists) || done.is(ErrorCode::kNotFound);
+    if (lost_race && done.error().detail.empty()) co_return concurrent_change();
+    CO_TRY(const McJson answer, std::move(done));
     std::string text = mc_text(answer);
     if (operation.encrypted & kMcAnswer) {
       std::string head(kMinioHeadBytes, '\0');

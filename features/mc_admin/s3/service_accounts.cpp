@@ -20,7 +20,7 @@ bool is_service_account(const AccessKey& key) {
 // MinIO calls each user by the user's own access key, the root too.
 std::string parent_name(const McCall& mc, const std::string& id) {
   if (id == mc.root)
-    for (const AccessKey& key : mc.keys_of(id))
+    for (const AccessKey& key : mc.accounts.keys_of(id))
       if (!is_service_account(key)) return key.access_key;
   return mc.accounts.users().display_name(id).value_or(id);
 }
@@ -95,7 +95,7 @@ McJson mc_service_account(const McCall& mc, const AccessKey& key) {
 
 McJson service_accounts_of(const McCall& mc, const std::string& user_id) {
   McJson all = McJson::array();
-  for (const AccessKey& key : mc.keys_of(user_id))
+  for (const AccessKey& key : mc.accounts.keys_of(user_id))
     if (is_service_account(key)) all.push_back(mc_service_account(mc, key));
   return all;
 }
@@ -104,18 +104,14 @@ McJson service_accounts_of(const McCall& mc, const std::string& user_id) {
 
 McReply mc_add_service_account(McCall& mc) {
   CO_TRY(const std::string parent, find_parent(mc, json_text(mc.body, "targetUser")));
-  KeyUsers& keys = mc.accounts.users();
-  AccessKey key =
-      KeyUsers::generate(keys.display_name(parent).value_or(parent), mc.call.wall_now());
-  key.user_id = parent;
-  for (const AccessKey& other : mc.keys_of(parent)) key.create_buckets &= other.create_buckets;
+  AccessKey key = mc.accounts.new_key(parent);
   if (std::string given = json_text(mc.body, "accessKey"); !given.empty()) key.access_key = given;
   CO_TRY_STATUS(take_terms(mc, false, key));
-  if (keys.find(key.access_key) || !is_service_account(key) ||
+  if (mc.accounts.users().find(key.access_key) || !is_service_account(key) ||
       mc.find(IamKind::kUser, key.access_key))
     co_return mc_error(ErrorCode::kInvalid, "XMinioIAMServiceAccountNotAllowed",
                        "This access key is taken. Choose another one.");
-  CO_TRY_STATUS(co_await keys.put(key, mc.call.soon()));
+  CO_TRY_STATUS(co_await mc.accounts.create_key(key, mc.call.soon()));
   McJson answer;
   McJson& made = answer["credentials"];
   made["accessKey"] = key.access_key, made["secretKey"] = key.secret_key;
@@ -126,13 +122,13 @@ McReply mc_add_service_account(McCall& mc) {
 McReply mc_update_service_account(McCall& mc) {
   CO_TRY(AccessKey key, named_service_account(mc));
   CO_TRY_STATUS(take_terms(mc, true, key));
-  CO_TRY_STATUS(co_await mc.accounts.users().change(std::move(key), mc.call.soon()));
+  CO_TRY_STATUS(co_await mc.accounts.change_key(std::move(key), mc.call.soon()));
   co_return McJson();
 }
 
 McReply mc_delete_service_account(McCall& mc) {
   CO_TRY(const AccessKey key, named_service_account(mc));
-  CO_TRY_STATUS(co_await mc.accounts.users().remove(key.access_key, mc.call.soon()));
+  CO_TRY_STATUS(co_await mc.accounts.delete_key(key.access_key, mc.call.soon()));
   co_return McJson();
 }
 

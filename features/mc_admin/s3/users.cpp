@@ -1,6 +1,4 @@
 // `mc admin user`. A user's name is also the user's access key.
-#include <algorithm>
-
 #include "features/import/source/minio_json.h"
 #include "features/mc_admin/s3/mc_call.h"
 
@@ -22,16 +20,8 @@ Result<IamRef> other_user(const McCall& mc) {
   return user;
 }
 
-// MinIO knows the root only by its access key, so its name here, usually "admin", is free.
-bool is_name_taken(const McCall& mc, const std::string& name) {
-  auto user_has_it = [&](const IamRef& user) {
-    return user->name() == name && user->id() != mc.root;
-  };
-  auto key_has_it = [&](const AccessKey& key) {
-    return key.display_name == name && key.user_id != mc.root;
-  };
-  return std::ranges::any_of(mc.accounts.iam().list(IamKind::kUser), user_has_it) ||
-         std::ranges::any_of(mc.accounts.users().list(), key_has_it);
+tl::unexpected<Error> name_in_use() {
+  return mc_invalid("Another user of this cluster already has this name or access key.");
 }
 
 }  // namespace
@@ -41,23 +31,22 @@ McReply mc_add_user(McCall& mc) {
   const std::string name = mc.param("accessKey"), secret = json_text(mc.body, "secretKey");
   if (const Status good = check_access_key(name, secret); !good)
     co_return mc_invalid(good.error().message);
-  KeyUsers& keys = mc.accounts.users();
-  IamRef user = mc.find(IamKind::kUser, name);
-  std::optional<AccessKey> key = keys.find(name);
-  if (key ? !user || key->user_id != user->id() : !user && is_name_taken(mc, name))
-    co_return mc_invalid(
-        "Another user of this cluster has that name or access key. Choose a new one.");
-  if (!user) {
+  const KeyUsers& keys = mc.accounts.users();
+  if (!mc.find(IamKind::kUser, name) && !keys.find(name)) {
     CO_TRY(rows::IamRow row, mc.make(IamKind::kUser, name));
-    user = std::make_shared<const rows::IamRow>(row);
-    CO_TRY_STATUS(co_await mc.accounts.iam().put(IamKind::kUser, std::move(row), mc.call.soon()));
+    const Status made = co_await mc.accounts.create(IamKind::kUser, std::move(row), mc.call.soon(),
+                                                    NameClash::kExact);
+    if (!made && !made.is(ErrorCode::kAlreadyExists)) co_return tl::unexpected(made.error());
   }
+  const IamRef user = mc.find(IamKind::kUser, name);
+  std::optional<AccessKey> key = keys.find(name);
+  if (!user || (key && key->user_id != user->id())) co_return name_in_use();
   if (key) {
     key->secret_key = secret;
-    CO_TRY_STATUS(co_await keys.change(*key, mc.call.soon()));
+    CO_TRY_STATUS(co_await mc.accounts.change_key(*key, mc.call.soon()));
   } else {
     key = AccessKey{name, secret, user->id(), name, true, mc.call.wall_now()};
-    CO_TRY_STATUS(co_await keys.put(*key, mc.call.soon()));
+    CO_TRY_STATUS(co_await mc.accounts.create_key(*key, mc.call.soon()));
   }
   const std::string status = json_text(mc.body, "status");
   if (!status.empty()) {
@@ -68,16 +57,7 @@ McReply mc_add_user(McCall& mc) {
 
 McReply mc_remove_user(McCall& mc) {
   CO_TRY(const IamRef user, other_user(mc));
-  CO_TRY(const std::vector<BucketRef> buckets,
-         co_await mc.call.store().buckets().all(mc.call.soon()));
-  for (const BucketRef& bucket : buckets)
-    if (bucket->owner == user->id())
-      co_return mc_invalid("The user owns the bucket " + bucket->name +
-                           ". Give it to another user first: covey bucket give");
-  for (const AccessKey& key : mc.keys_of(user->id())) {
-    CO_TRY_STATUS(co_await mc.accounts.users().remove(key.access_key, mc.call.soon()));
-  }
-  CO_TRY_STATUS(co_await mc.accounts.erase(IamKind::kUser, user, mc.call.long_after()));
+  CO_TRY_STATUS(co_await mc.remove(IamKind::kUser, user, "XMinioAdminInvalidArgument"));
   co_return McJson();
 }
 

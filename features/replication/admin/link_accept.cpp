@@ -195,10 +195,10 @@ Task<Result<api::LinkAccepted>> LinksApi::accept(api::LinkAcceptRequest request)
     grant.buckets.push_back(std::move(*ready));
   }
   // The policy comes first: a key without it would have the rights of any user.
-  CO_TRY_STATUS(co_await sources_.accounts.policies().put(key.user_id, kLinkPolicy,
-                                                          policy_for(accepted), sources_.soon()));
+  CO_TRY_STATUS(co_await sources_.accounts.put_policy(key.user_id, kLinkPolicy,
+                                                      policy_for(accepted), sources_.soon()));
   if (!key.secret_key.empty()) {
-    CO_TRY_STATUS(co_await sources_.accounts.users().put(key, sources_.soon()));
+    CO_TRY_STATUS(co_await sources_.accounts.create_key(key, sources_.soon()));
     grant.secret_key = key.secret_key;
   }
   grant.access_key = key.access_key, grant.user = key.display_name;

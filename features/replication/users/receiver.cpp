@@ -88,8 +88,8 @@ class Following {
     CO_TRY_STATUS(
         co_await deps_.tables.put(kPrimariesTable, "turn/" + primary_, turn_, deps_.soon()));
     marks_ = read_primary_marks(deps_.tables);
-    const SyncedRows here = read_user_rows(deps_.tables, deps_.users, marks_);
-    plan_ = plan_user_sync({self_, primary_, request_.key.user_id, here, marks_, users_});
+    here_ = read_user_rows(deps_.tables, deps_.users, marks_);
+    plan_ = plan_user_sync({self_, primary_, request_.key.user_id, here_, marks_, users_});
     for (const std::vector<UserSyncWrite>& step : plan_.steps) {
       CO_TRY_STATUS(co_await write_all(step));
     }
@@ -108,9 +108,10 @@ class Following {
   }
 
  private:
+  bool has_turn() const { return deps_.tables.get(kPrimariesTable, "turn/" + primary_) == turn_; }
   // Asked before each write: a later request may have begun on another node.
   bool goes_on() {
-    if (deps_.tables.get(kPrimariesTable, "turn/" + primary_) != turn_)
+    if (!has_turn())
       outcome_ = rows::UserSyncAnswer::STALE;
     else if (of_users_ + of_buckets_ > 0 && deps_.runtime.clock.now() > until_)
       outcome_ = rows::UserSyncAnswer::MORE;
@@ -133,12 +134,20 @@ class Following {
 
   Task<Status> write(UserSyncWrite one) {
     ++of_users_;
+    std::optional<std::string> value;
     if (one.row) {
+      value = one.row->value;
       CO_TRY_STATUS(co_await mark(one.key, one.row->origin));
-      co_return co_await put_user_row(deps_.tables, deps_.users, one.key, one.row->value,
-                                      deps_.soon());
     }
-    CO_TRY_STATUS(co_await deps_.tables.remove(one.key.first, one.key.second, deps_.soon()));
+    const Status done =
+        co_await write_user_row(deps_.accounts, here_, one.key, value, deps_.soon());
+    if (done.is(ErrorCode::kConflict)) {
+      outcome_ = rows::UserSyncAnswer::MORE;  // the next request plans again
+      // A new row that no later request has written was created here, and is not the primary's.
+      if (here_.contains(one.key) || !has_turn()) co_return Status();
+      co_return co_await unmark(one.key);
+    }
+    if (!done || value) co_return done;
     co_return co_await unmark(one.key);
   }
 
@@ -278,7 +287,8 @@ class Following {
   const TimePoint until_;
   SyncedRows users_;
   std::map<std::string, SyncedRows> buckets_;  // by name
-  PrimaryMarks marks_;                         // as they were before this request
+  SyncedRows here_;                            // as they were before this request
+  PrimaryMarks marks_;                         // likewise
   UserSyncPlan plan_;
   rows::UserSyncAnswer::Outcome outcome_ = rows::UserSyncAnswer::DONE;
   size_t of_users_ = 0, of_buckets_ = 0;  // writes

@@ -107,12 +107,24 @@ std::optional<AccessKey> access_key_of(const std::string& access_key, const std:
   return key;
 }
 
-Task<Status> put_user_row(ControlTables& tables, Users& users, const SyncedKey& key,
-                          const std::string& value, TimePoint deadline) {
-  if (key.first != kSyncedKeys) return tables.put(key.first, key.second, value, deadline);
-  AccessKey access = *access_key_of(key.second, value);
-  if (tables.get(kSyncedKeys, key.second)) return users.change(std::move(access), deadline);
-  return users.put(std::move(access), deadline);
+Task<Status> write_user_row(Accounts& accounts, const SyncedRows& here, SyncedKey key,
+                            std::optional<std::string> value, TimePoint deadline) {
+  std::optional<std::string> expected;
+  if (const auto read = here.find(key); read != here.end()) expected = read->second.value;
+  auto current = [&]() -> std::optional<std::string> {
+    if (key.first != kSyncedKeys) return accounts.tables().get(key.first, key.second);
+    const std::optional<AccessKey> stored = accounts.users().find(key.second);
+    return stored ? std::optional(value_of_key(*stored)) : std::nullopt;
+  };
+  if (current() == value) co_return Status();
+  if (current() != expected) co_return concurrent_change();
+  const ControlWrite write{key.first, key.second, value};
+  Task<Status> writing = key.first != kSyncedKeys ? accounts.copy_row(write, expected, deadline)
+                         : value ? accounts.copy_key(*access_key_of(key.second, *value), deadline)
+                                 : accounts.delete_key(key.second, deadline);
+  const Status done = co_await std::move(writing);
+  // An earlier run may have written the same on another node.
+  co_return done.is(ErrorCode::kConflict) && current() == value ? Status() : done;
 }
 
 std::optional<RowSubject> subject_of(const SyncedKey& key, const std::string& value) {

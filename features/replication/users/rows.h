@@ -9,17 +9,17 @@
 
 #include "gossip/ring/layout.h"
 #include "store/objects/model/bucket_state.h"
-#include "store/objects/users/users.h"
-#include "store/table/control.h"
+#include "store/objects/users/accounts.h"
 
 namespace covey {
 
 // Control tables, whose keys and values go as they are stored. Only those of access keys differ,
 // because each cluster seals them by its own secret: rows::SyncedAccessKey.
-inline constexpr const char *kSyncedKeys = "keys", *kSyncedIam = "iam",
-                            *kSyncedPolicies = "policies", *kSyncedQuotas = "user-quotas";
+inline constexpr const char *kSyncedKeys = kKeyTable, *kSyncedIam = kIamTable,
+                            *kSyncedPolicies = kPolicyTable, *kSyncedQuotas = kQuotaTable;
+// A row of the last one is sent as part of its key.
 inline constexpr const char* kSyncedUserTables[] = {kSyncedKeys, kSyncedIam, kSyncedPolicies,
-                                                    kSyncedQuotas};
+                                                    kSyncedQuotas, kDisabledKeyTable};
 // No control table: buckets.h.
 inline constexpr const char* kSyncedBuckets = "buckets";
 
@@ -50,9 +50,10 @@ SyncedRows read_user_rows(const ControlTables& tables, const Users& users,
                           const PrimaryMarks& marks);
 std::optional<AccessKey> access_key_of(const std::string& access_key, const std::string& value);
 std::string value_of_key(const AccessKey& key);
-// REQUIRES: subject_of() can read the row. Errors: as Users::put and ControlTables::put.
-Task<Status> put_user_row(ControlTables& tables, Users& users, const SyncedKey& key,
-                          const std::string& value, TimePoint deadline);
+// Writes the row, or removes it without `value`, unless it differs from what `here` has.
+// REQUIRES: subject_of() can read the row. Errors: kConflict, and those of Accounts.
+Task<Status> write_user_row(Accounts& accounts, const SyncedRows& here, SyncedKey key,
+                            std::optional<std::string> value, TimePoint deadline);
 
 // What a row of kSyncedUserTables is about.
 struct RowSubject {

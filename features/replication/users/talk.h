@@ -12,10 +12,8 @@
 #include "gossip/ring/topology.h"
 #include "proto/link.pb.h"
 #include "store/crypt/cluster_sealer.h"
-#include "store/crypt/encryption_keys.h"
 #include "store/objects/buckets/buckets.h"
-#include "store/objects/users/users.h"
-#include "store/table/control.h"
+#include "store/objects/users/accounts.h"
 
 namespace covey {
 
@@ -23,11 +21,12 @@ namespace covey {
 struct UserSyncDeps {
   Runtime runtime;
   const Topology& topology;
-  ControlTables& tables;
-  Users& users;
-  EncryptionKeys& encryption;
+  Accounts& accounts;
   Buckets& buckets;
   LinkTable& links;
+  ControlTables& tables = accounts.tables();
+  Users& users = accounts.users();
+  EncryptionKeys& encryption = accounts.encryption();
 
   // The deadline of one step in this cluster.
   TimePoint soon() const { return runtime.clock.after(std::chrono::seconds(4)); }

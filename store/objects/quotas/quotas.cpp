@@ -2,12 +2,10 @@
 
 #include <algorithm>
 
-#include "store/table/control_edit.h"
+#include "store/objects/users/users.h"
 
 namespace covey {
 namespace {
-
-constexpr char kQuotaTable[] = "user-quotas";
 
 std::string usage_name(const BucketId& bucket) { return std::string(bucket.view()); }
 
@@ -36,10 +34,10 @@ Quota Quotas::of_user(const std::string& user) const {
 }
 
 Task<Status> Quotas::set_user(std::string user, Quota quota, TimePoint deadline) {
-  if (quota)
-    co_return co_await edit_row(tables_, kQuotaTable, std::move(user), to_string(quota), deadline);
-  if (!users_.contains(user)) co_return Status();
-  co_return co_await remove_row(tables_, kQuotaTable, std::move(user), deadline);
+  if (!quota && !users_.contains(user)) co_return Status();
+  if (!quota) co_return co_await tables_.remove(kQuotaTable, std::move(user), deadline);
+  co_return co_await tables_.replace(kQuotaTable, user, tables_.get(kQuotaTable, user),
+                                     to_string(quota), deadline);
 }
 
 // ---- letting writes in

@@ -9,12 +9,10 @@
 #include "base/core/log.h"
 #include "proto/iam.pb.h"
 #include "store/objects/users/key_terms.h"
-#include "store/table/control_edit.h"
 
 namespace covey {
 namespace {
 
-constexpr char kKeyTable[] = "keys";
 constexpr size_t kAccessKeyBytesMin = 2, kAccessKeyBytesMax = 128, kSecretBytesMin = 8,
                  kSecretBytesMax = 128;
 
@@ -39,15 +37,21 @@ Status check_access_key(std::string_view access_key, std::string_view secret_key
       secret_key.size() >= kSecretBytesMin && secret_key.size() <= kSecretBytesMax &&
       printable(access_key))
     return {};
-  return fail(
-      ErrorCode::kInvalid,
-      "an access key has 2 to 128 printable characters without '/' and ',', a secret 8 to 128");
+  return fail(ErrorCode::kInvalid,
+              "an access key must have 2 to 128 printable characters other than '/' and ',', and a "
+              "secret key must have 8 to 128 characters");
+}
+
+std::string disabled_key_row(const AccessKey& key) {
+  return key.access_key + "/" + std::to_string(key.created.ms);
 }
 
 KeyUsers::KeyUsers(ControlTables& tables, const std::vector<std::string>& cluster_secrets)
     : tables_(tables), sealer_("covey access keys 1") {
   use_secrets(cluster_secrets);
   tables_.on_change(kKeyTable, [this](std::string_view access_key) { reload(access_key); });
+  tables_.on_change(kDisabledKeyTable,
+                    [this](std::string_view row) { reload(row.substr(0, row.find('/'))); });
 }
 
 void KeyUsers::use_secrets(const std::vector<std::string>& cluster_secrets) {
@@ -78,7 +82,7 @@ std::optional<KeyUsers::Unsealed> KeyUsers::unseal(std::string_view access_key,
     return std::nullopt;
   auto opened = sealer_.open(row.sealed_secret(), access_key);
   if (!opened) {
-    log_error("access key {} was sealed under another cluster secret: import it again", access_key);
+    log_error("cannot decrypt access key {} with the cluster secret; import it again", access_key);
     return std::nullopt;
   }
   Unsealed unsealed;
@@ -91,6 +95,12 @@ std::optional<KeyUsers::Unsealed> KeyUsers::unseal(std::string_view access_key,
   key.create_buckets = row.create_buckets();
   key.created = {row.created_ms()};
   key.terms = terms_in(row);
+  key.secret_version = row.secret_version();
+  if (tables_.get(kDisabledKeyTable, disabled_key_row(key))) {
+    KeyTerms terms = terms_of(key);
+    terms.disabled = true;
+    set_terms(key, std::move(terms));
+  }
   return unsealed;
 }
 
@@ -101,6 +111,7 @@ std::string KeyUsers::sealed_row(const AccessKey& key) const {
   row.set_sealed_secret(sealer_.seal(key.secret_key, key.access_key));
   row.set_create_buckets(key.create_buckets);
   row.set_created_ms(key.created.ms);
+  row.set_secret_version(key.secret_version);
   if (key.terms) put_terms(*key.terms, row);
   return row.SerializeAsString();
 }
@@ -110,8 +121,11 @@ Task<Status> KeyUsers::reseal(TimePoint deadline) {
   for (const std::string& access_key : waiting) {
     auto it = keys_.find(access_key);
     if (it == keys_.end() || !to_reseal_.contains(access_key)) continue;
-    std::string row = sealed_row(it->second);
-    Status done = co_await tables_.rewrite(kKeyTable, access_key, std::move(row), deadline);
+    rows::AccessKeyRow row;
+    row.ParseFromString(*tables_.get(kKeyTable, access_key));
+    row.set_sealed_secret(sealer_.seal(it->second.secret_key, access_key));
+    Status done =
+        co_await tables_.rewrite(kKeyTable, access_key, row.SerializeAsString(), deadline);
     if (!done && !done.is(ErrorCode::kNotFound)) co_return done;
   }
   co_return Status();
@@ -138,34 +152,12 @@ std::vector<AccessKey> KeyUsers::list() const {
   return all;
 }
 
-Task<Status> KeyUsers::put(AccessKey key, TimePoint deadline) {
-  CO_TRY_STATUS(check_access_key(key.access_key, key.secret_key));
-  if (key.user_id.empty() || key.user_id.size() > kSecretBytesMax)
-    co_return fail(ErrorCode::kInvalid, "the id of a user has 1 to 128 characters");
-  CO_TRY_STATUS(co_await tables_.confirm(deadline));
-  if (tables_.get(kKeyTable, key.access_key))
-    co_return fail(ErrorCode::kAlreadyExists, "this access key exists");
-  // The policies of a user from MinIO are written for MinIO's rules, whichever key signs.
-  rows::IamRow user;
-  user.ParseFromString(tables_.get("iam", "user " + key.user_id).value_or(""));
-  KeyTerms terms = terms_of(key);
-  if (terms.minio_root.empty()) terms.minio_root = user.minio_root();
-  set_terms(key, std::move(terms));
-  co_return co_await edit_row(tables_, kKeyTable, key.access_key, sealed_row(key), deadline);
-}
-
-Task<Status> KeyUsers::change(AccessKey key, TimePoint deadline) {
-  CO_TRY_STATUS(check_access_key(key.access_key, key.secret_key));
-  if (!tables_.get(kKeyTable, key.access_key))
-    co_return fail(ErrorCode::kNotFound, "no such access key");
-  co_return co_await edit_row(tables_, kKeyTable, key.access_key, sealed_row(key), deadline);
-}
-
-Task<Status> KeyUsers::remove(std::string access_key, TimePoint deadline) {
-  CO_TRY_STATUS(co_await tables_.confirm(deadline));
-  if (!tables_.get(kKeyTable, access_key))
-    co_return fail(ErrorCode::kNotFound, "no such access key");
-  co_return co_await remove_row(tables_, kKeyTable, std::move(access_key), deadline);
+std::vector<ControlWrite> KeyUsers::removal_of(const std::string& access_key) const {
+  std::vector<ControlWrite> removals{{kKeyTable, access_key}};
+  const std::optional<AccessKey> key = find(access_key);
+  if (key && tables_.get(kDisabledKeyTable, disabled_key_row(*key)))
+    removals.push_back({kDisabledKeyTable, disabled_key_row(*key)});
+  return removals;
 }
 
 AccessKey KeyUsers::generate(std::string display_name, WallTime now) {

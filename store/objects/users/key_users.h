@@ -1,5 +1,5 @@
-// KeyUsers: users and access keys in the control table "keys". Secrets are sealed at rest under the
-// cluster secret; unsealed ones stay in memory only.
+// KeyUsers: users and access keys in the control table "keys", which Accounts changes. Secrets are
+// sealed at rest under the cluster secret; unsealed ones stay in memory only.
 #pragma once
 
 #include <functional>
@@ -18,6 +18,9 @@ namespace covey {
 // Whether Covey can have such a key. Errors: kInvalid.
 Status check_access_key(std::string_view access_key, std::string_view secret_key);
 
+// The row of kDisabledKeyTable for this key. It does not apply to a later key of the same name.
+std::string disabled_key_row(const AccessKey& key);
+
 class KeyUsers : public Users, public SealedTable {
  public:
   // `tables` outlives it. The secrets as for use_secrets(). REQUIRES: sodium_init() was called.
@@ -27,9 +30,10 @@ class KeyUsers : public Users, public SealedTable {
   std::optional<std::string> display_name(std::string_view user_id) const override;
   std::vector<AccessKey> list() const override;
   Task<Status> confirm(TimePoint deadline) override { return tables_.confirm(deadline); }
-  Task<Status> put(AccessKey key, TimePoint deadline) override;
-  Task<Status> change(AccessKey key, TimePoint deadline) override;
-  Task<Status> remove(std::string access_key, TimePoint deadline) override;
+
+  std::string sealed_row(const AccessKey& key) const;
+  // The writes that delete a key.
+  std::vector<ControlWrite> removal_of(const std::string& access_key) const;
 
   void use_secrets(const std::vector<std::string>& cluster_secrets) final;
   size_t to_reseal() const override { return to_reseal_.size(); }
@@ -50,7 +54,6 @@ class KeyUsers : public Users, public SealedTable {
     bool under_other = false;
   };
   std::optional<Unsealed> unseal(std::string_view access_key, std::string_view row) const;
-  std::string sealed_row(const AccessKey& key) const;
 
   ControlTables& tables_;
   ClusterSealer sealer_;

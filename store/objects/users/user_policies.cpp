@@ -6,20 +6,24 @@
 namespace covey {
 namespace {
 
-constexpr char kPolicyTable[] = "policies";
 constexpr size_t kNameBytesMax = 128;
-constexpr size_t kOfUserMax = 10;  // as many as AWS lets a user have
 constexpr size_t kJoinedMax = 10'000;
 
-constexpr const char* kDenyEverything =
-    R"({"Version":"2012-10-17","Statement":[{"Effect":"Deny","Action":"*","Resource":"*"}]})";
+}  // namespace
 
 // Names have no slash, ids may.
-std::string row_of(std::string_view user_id, std::string_view name) {
-  return std::string(user_id) + "/" + std::string(name);
+std::string policy_row(std::string_view id, std::string_view name) {
+  return std::string(id) + "/" + std::string(name);
 }
 
-}  // namespace
+Status check_user_document(std::string_view document) {
+  TRY(const Policy policy, Policy::read(document));
+  return check_user_policy(policy);
+}
+
+bool is_revocation_policy(std::string_view name) {
+  return name == kRevocationPolicy || std::ranges::count(kDisabledPolicies, name) > 0;
+}
 
 // Source: AWS, "IAM and AWS STS quotas: IAM name requirements".
 bool is_iam_name(std::string_view name) { return is_word(name, "+=,.@_-", kNameBytesMax); }
@@ -46,7 +50,8 @@ void UserPolicies::reload(std::string_view row) {
   if (auto document = tables_.get(kPolicyTable, row)) {
     Policy policy = Policy::stored(*document);
     if (!policy.readable())
-      log_error("policy {} of user {} cannot be read: the user may do nothing", name, user);
+      log_error("cannot read policy {} of user {}; all requests of this user are denied", name,
+                user);
     changed->emplace(name, std::move(policy));
   }
   if (changed->empty())
@@ -91,42 +96,7 @@ std::shared_ptr<const PolicySet> UserPolicies::of(std::string_view id) const {
 
 std::optional<std::string> UserPolicies::document(std::string_view user_id,
                                                   std::string_view name) const {
-  return tables_.get(kPolicyTable, row_of(user_id, name));
-}
-
-Task<Status> UserPolicies::put(std::string user_id, std::string name, std::string document,
-                               TimePoint deadline) {
-  if (!is_iam_name(name))
-    co_return fail(ErrorCode::kInvalid,
-                   "a policy's name has 1 to 128 letters, digits and characters of +=,.@_-");
-  CO_TRY(const Policy policy, Policy::read(document));
-  CO_TRY_STATUS(check_user_policy(policy));
-  CO_TRY_STATUS(co_await tables_.confirm(deadline));
-  const auto all = own(user_id);
-  if (all && all->size() >= kOfUserMax && !all->contains(name))
-    co_return fail(ErrorCode::kInvalid, "a user has at most 10 policies");
-  co_return co_await tables_.put(kPolicyTable, row_of(user_id, name), std::move(document),
-                                 deadline);
-}
-
-Task<Status> UserPolicies::remove(std::string user_id, std::string name, TimePoint deadline) {
-  CO_TRY_STATUS(co_await tables_.confirm(deadline));
-  if (!document(user_id, name))
-    co_return fail(ErrorCode::kNotFound, "the user has no policy that is called " + name);
-  co_return co_await tables_.remove(kPolicyTable, row_of(user_id, name), deadline);
-}
-
-// Not through put(): a user who has as many policies as are allowed can be disabled, too.
-Task<Status> UserPolicies::set_disabled(std::string id, bool disabled, TimePoint deadline) {
-  if (disabled)
-    co_return co_await tables_.put(kPolicyTable, row_of(id, kDisabledPolicies[0]), kDenyEverything,
-                                   deadline);
-  CO_TRY_STATUS(co_await tables_.confirm(deadline));
-  for (const char* name : kDisabledPolicies) {
-    if (!document(id, name)) continue;
-    CO_TRY_STATUS(co_await tables_.remove(kPolicyTable, row_of(id, name), deadline));
-  }
-  co_return Status();
+  return tables_.get(kPolicyTable, policy_row(user_id, name));
 }
 
 }  // namespace covey

@@ -1,6 +1,6 @@
 // UserPolicies: the policies by which an operator allows and forbids users something. They are in
 // the control table "policies", so every node has all of them, parsed. Groups and roles have
-// policies there, too, under their ids.
+// policies there, too, under their ids. Accounts changes them.
 #pragma once
 
 #include <map>
@@ -19,6 +19,9 @@ namespace covey {
 
 class Iam;  // store/iam/iam.h
 
+inline constexpr const char* kPolicyTable = "policies";
+std::string policy_row(std::string_view id, std::string_view name);
+
 // The policies that apply to one user, by name. For policies of groups and managed policies the key
 // is a description for operators.
 using PolicySet = std::map<std::string, Policy>;
@@ -32,9 +35,13 @@ inline constexpr const char* kDisabledPolicies[] = {"covey-disabled", "disabled-
 bool is_disabled(const PolicySet* policies);
 // The own policy that denies everything to the sessions from before a certain time.
 inline constexpr const char* kRevocationPolicy = "AWSRevokeOlderSessions";
+// Whether it is that policy or one of kDisabledPolicies.
+bool is_revocation_policy(std::string_view name);
 
 // Whether a policy or a group can have this name.
 bool is_iam_name(std::string_view name);
+// Whether a user, group, role, key or session can have this policy. Errors: kInvalid.
+Status check_user_document(std::string_view document);
 
 class UserPolicies {
  public:
@@ -44,16 +51,10 @@ class UserPolicies {
   // All policies that apply to a user or role: its own, managed ones, and those of its groups.
   // nullptr: none.
   std::shared_ptr<const PolicySet> of(std::string_view id) const;
-  // Only the user's own policies, from put(). nullptr: none.
+  // Only the user's own policies. nullptr: none.
   std::shared_ptr<const PolicySet> own(std::string_view id) const;
-  // The document of an own policy, as put() got it.
+  // The document of an own policy, as it was given.
   std::optional<std::string> document(std::string_view user_id, std::string_view name) const;
-  // Replaces the one of that name. Errors: kInvalid (the name, or what is wrong with the document),
-  // as ControlTables::put.
-  Task<Status> put(std::string user_id, std::string name, std::string document, TimePoint deadline);
-  Task<Status> remove(std::string user_id, std::string name, TimePoint deadline);  // kNotFound
-  // Of a user or a group. Errors: as ControlTables::put.
-  Task<Status> set_disabled(std::string id, bool disabled, TimePoint deadline);
 
  private:
   using Sets = std::unordered_map<std::string, std::shared_ptr<const PolicySet>>;  // by id

@@ -16,6 +16,11 @@ namespace covey {
 
 struct KeyTerms;  // key_terms.h
 
+inline constexpr const char* kKeyTable = "keys";
+// Its name sorts after "keys", so that a node that catches up sees a disabled key's deletion first.
+inline constexpr const char* kDisabledKeyTable = "keys-disabled";
+inline constexpr const char* kQuotaTable = "user-quotas";
+
 struct AccessKey {
   std::string access_key;    // "CV" + 18 characters, or imported
   std::string secret_key;    // plain, in memory only
@@ -24,7 +29,13 @@ struct AccessKey {
   bool create_buckets = true;
   WallTime created;
   std::shared_ptr<const KeyTerms> terms;  // null: none
+  // Rises with each new secret. A session is valid only under the version that requested it.
+  uint64_t secret_version = 0;
 };
+
+inline tl::unexpected<Error> key_not_found(const std::string& access_key) {
+  return fail(ErrorCode::kNotFound, "access key " + access_key + " does not exist");
+}
 
 class Users {
  public:
@@ -35,11 +46,6 @@ class Users {
   // Afterwards what is not found was not there when this was called. Before anybody is refused
   // because a key is unknown or another. Errors: kUnavailable (the other nodes do not answer).
   virtual Task<Status> confirm(TimePoint deadline) = 0;
-  // kAlreadyExists when the access key is taken, kInvalid for a malformed one, kConflict.
-  virtual Task<Status> put(AccessKey key, TimePoint deadline) = 0;
-  virtual Task<Status> remove(std::string access_key, TimePoint deadline) = 0;  // kNotFound
-  // Stores a changed result of find(), with no suspension in between. Errors: kNotFound, kConflict.
-  virtual Task<Status> change(AccessKey key, TimePoint deadline) = 0;
 };
 
 }  // namespace covey
