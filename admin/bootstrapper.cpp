@@ -71,15 +71,16 @@ Task<Status> Bootstrapper::set_root_key(Note before) {
   std::optional<AccessKey> replaced = keys.find(before.access_key);
   if (replaced && replaced->user_id != before.user_id) replaced.reset();  // the name was used again
   if (known && replaced && known->user_id != before.user_id)
-    co_return fail(ErrorCode::kInvalid,
-                   fmt::format("{} is a key of the user {}. Choose another access key",
-                               known->access_key, known->display_name));
+    co_return fail(
+        ErrorCode::kInvalid,
+        fmt::format("access key {} is a key of the user {}; choose a different access key",
+                    known->access_key, known->display_name));
   AccessKey key = known ? *known : KeyUsers::generate(kRootName, clock_.wall_now());
   if (!known && !before.user_id.empty()) {
     key.user_id = before.user_id;
     key.display_name = keys.display_name(key.user_id).value_or(kRootName);
   } else if (!known && !keys.list().empty()) {
-    log_warn("the root key {} gets a new user. Earlier keys stay: see covey key list",
+    log_warn("creating a new user for root key {}; existing keys remain valid (see covey key list)",
              wanted_.access_key);
   }
   key.access_key = wanted_.access_key, key.secret_key = wanted_.secret_key;
@@ -91,7 +92,8 @@ Task<Status> Bootstrapper::set_root_key(Note before) {
   }
   if (!replaced || before.generated || before.access_key == key.access_key) co_return Status();
   CO_TRY_STATUS(co_await accounts_.delete_key(before.access_key, soon()));
-  log_info("the root key is {} now, and {} is deleted", key.access_key, before.access_key);
+  log_info("the root key is now {}; deleted the previous root key {}", key.access_key,
+           before.access_key);
   co_return Status();
 }
 
@@ -110,7 +112,8 @@ Task<Status> Bootstrapper::settle_key() {
     CO_TRY_STATUS(co_await set_root_key(note));
   }
   root_ = keys.find(wanted_.access_key);
-  if (!root_) co_return fail(ErrorCode::kUnavailable, "the key was deleted meanwhile");
+  if (!root_)
+    co_return fail(ErrorCode::kUnavailable, "the key was deleted by a concurrent request");
   co_return keep_note({root_->access_key, root_->user_id});
 }
 
@@ -120,15 +123,16 @@ Task<Status> Bootstrapper::settle_rest() {
   if (root_ && (!policies || (policies->size() == 1 && policies->contains(kRevocationPolicy)))) {
     const std::string document(ready_made_policy(kRootPolicyName));
     CO_TRY_STATUS(co_await accounts_.put_policy(root_->user_id, kRootPolicyName, document, soon()));
-    log_info("the user of the root key {} gets the policy {}", root_->access_key, kRootPolicyName);
+    log_info("granted the user of root key {} the policy {}", root_->access_key, kRootPolicyName);
   }
   for (const std::string& name : wanted_.buckets) {
     Result<BucketRef> bucket = co_await buckets_.find(name, soon());
     if (bucket.is(ErrorCode::kNoSuchBucket)) {
       if (!root_)
-        co_return fail(ErrorCode::kInvalid, "the bucket " + name +
-                                                " needs a root key as its owner: set "
-                                                "COVEY_ACCESS_KEY and COVEY_SECRET_KEY");
+        co_return fail(
+            ErrorCode::kInvalid,
+            "bucket " + name +
+                " needs a root key as its owner; set COVEY_ACCESS_KEY and COVEY_SECRET_KEY");
       NewBucket fresh;
       fresh.name = name, fresh.owner = root_->user_id, fresh.region = config_.region;
       if (config_.new_buckets == "closed") close_settings(fresh.settings);
@@ -145,7 +149,7 @@ Task<void> Bootstrapper::retry_rest() {
     const bool go_on = co_await scope_.sleep(clock_, kBootstrapRetry.pause(tries));
     if (!go_on) co_return;
     const Status done = co_await settle_rest();
-    if (done) co_return log_info("the root's policy and buckets are there");
+    if (done) co_return log_info("finished setting up the root user's policy and buckets");
   }
 }
 
@@ -154,20 +158,24 @@ Task<Status> Bootstrapper::run() {
   for (uint32_t tries = 0;; ++tries) {
     const Status done = co_await settle_key();
     if (done) break;
-    const std::string why = "the root key cannot be set: " + to_string(done.error());
+    const std::string why = "cannot set the root key: " + to_string(done.error());
     const bool lacks_majority = done.is(ErrorCode::kUnavailable) || done.is(ErrorCode::kTimeout);
     if (!lacks_majority && !lost_key_race(done)) co_return fail(done.error().code, why);
     if (tries == 0)
-      log_warn("{}. {}", why, lacks_majority ? "S3 waits for a majority of the nodes" : "Retrying");
+      log_warn(
+          "{}. {}", why,
+          lacks_majority ? "S3 will start when a majority of the nodes is online" : "Retrying");
     const bool go_on = co_await scope_.sleep(clock_, kBootstrapRetry.pause(tries));
     if (!go_on) co_return Status();
   }
   if (root_ && root_->secret_key == kMinioDefaultKey)
-    log_warn("everybody knows the root's secret: set MINIO_ROOT_USER and MINIO_ROOT_PASSWORD");
+    log_warn(
+        "the root key has a publicly known default secret; set MINIO_ROOT_USER and "
+        "MINIO_ROOT_PASSWORD");
   const Status done = co_await settle_rest();
   if (done || scope_.stop_requested()) co_return Status();
   if (done.is(ErrorCode::kInvalid)) co_return done;
-  log_warn("the root's policy or buckets have to wait: {}", to_string(done.error()));
+  log_warn("cannot set up the root user's policy or buckets yet: {}", to_string(done.error()));
   scope_.spawn(retry_rest());
   co_return Status();
 }

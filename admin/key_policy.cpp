@@ -11,14 +11,14 @@ static Result<std::string> limited_to(const std::string& name,
                                       const std::vector<std::string>& buckets) {
   if (!has_word("readonly readwrite writeonly", name))
     return fail(ErrorCode::kInvalid,
-                "only readonly, readwrite and writeonly can be limited to buckets; a document "
-                "names its buckets itself");
+                "only readonly, readwrite and writeonly can be limited to buckets; a policy "
+                "document must list its buckets itself");
   Json document = parse_json(ready_made_policy(name)), arns = Json::array();
   for (const std::string& bucket : buckets) {
     if (!valid_bucket_name(bucket))
       return fail(ErrorCode::kInvalid,
-                  "a bucket's name has 3 to 63 of a-z, 0-9, '.' and '-'; a "
-                  "key for one prefix needs a document as its policy");
+                  "a bucket name must consist of 3 to 63 lowercase letters, digits, '.' or '-'; to "
+                  "restrict a key to a prefix, use a policy document");
     arns.push_back("arn:aws:s3:::" + bucket), arns.push_back("arn:aws:s3:::" + bucket + "/*");
   }
   for (Json& statement : document["Statement"]) statement["Resource"] = arns;
@@ -33,7 +33,7 @@ Result<std::string> key_policy(const std::string& policy, const std::vector<std:
     document = dump(parse_json(ready_made_policy(policy)));
   } else if (policy.find('{') == std::string::npos) {
     return fail(ErrorCode::kInvalid,
-                "a key's policy is readonly, readwrite, writeonly, or a document in JSON");
+                "a key's policy must be readonly, readwrite, writeonly or a JSON document");
   }
   TRY_STATUS(check_user_document(document));
   return document;

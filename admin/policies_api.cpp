@@ -33,8 +33,8 @@ Status read_action(const std::string& wanted, Question& what) {
     if (version) what.version = "null";
     return {};
   }
-  return fail(ErrorCode::kInvalid, "S3 has no action that is called " + wanted +
-                                       ": it is one of a policy, as s3:GetObject");
+  return fail(ErrorCode::kInvalid,
+              "unknown action " + wanted + "; expected a policy action such as s3:GetObject");
 }
 
 // "photos", "photos/cat", "arn:aws:s3:::photos/cat".
@@ -52,7 +52,8 @@ Status read_context(const std::map<std::string, std::string>& with, Doubt& doubt
     std::string_view tag;
     const PolicyKey* known = find_policy_key(key, tag);
     if (!known)
-      return fail(ErrorCode::kInvalid, "there is no condition key " + key + ", as aws:SourceIp is");
+      return fail(ErrorCode::kInvalid,
+                  "unknown condition key " + key + "; expected a key such as aws:SourceIp");
     if (known->name == lower(kExistingTag)) {
       doubt.tags[std::string(tag)] = text;
     } else if (known->name == lower(kGivenTag)) {
@@ -106,7 +107,7 @@ Task<Result<api::PolicyList>> PoliciesApi::list(api::PolicyRequest request) {
 Task<Result<api::PolicyDocument>> PoliciesApi::get(api::PolicyRequest request) {
   CO_TRY(const api::PolicyList all, co_await list(request));
   const auto kept = policies_.document(all.user_id, request.name);
-  if (!kept) co_return fail(ErrorCode::kNotFound, "the user has no policy " + request.name);
+  if (!kept) co_return fail(ErrorCode::kNotFound, "the user has no policy named " + request.name);
   co_return api::PolicyDocument{all.user, all.user_id, *kept};
 }
 
@@ -114,8 +115,8 @@ Task<Result<api::PolicyList>> PoliciesApi::put(api::PolicyRequest request) {
   CO_TRY(const std::string user, co_await core_.names.find(request.user, core_.soon()));
   if (core_.topology.layout()->level < kPolicyLevel)
     co_return fail(ErrorCode::kUnavailable,
-                   "some nodes run a release that does not know policies: covey status "
-                   "shows when all have been upgraded");
+                   "some nodes are running a release that does not support policies; upgrade them, "
+                   "then wait 10 minutes");
   if (request.end_sessions) {
     CO_TRY_STATUS(co_await core_.accounts.end_sessions(user, core_.soon()));
     co_return policies_of(user);
@@ -124,12 +125,12 @@ Task<Result<api::PolicyList>> PoliciesApi::put(api::PolicyRequest request) {
   std::string document = request.document;
   // Earlier releases let users give the name covey-admin to a document of their own.
   if (!ready.empty() && !document.empty() && name != "covey-admin")
-    co_return fail(ErrorCode::kInvalid, name + " is ready-made: give yours another name");
+    co_return fail(ErrorCode::kInvalid, name + " is a built-in policy; choose a different name");
   if (document.empty()) document = ready;
   if (document.empty())
     co_return fail(ErrorCode::kInvalid,
-                   "ready-made are readonly, readwrite, writeonly, admin and covey-admin; "
-                   "any other policy needs its document");
+                   "a policy document is required unless the name is readonly, readwrite, "
+                   "writeonly, admin or covey-admin");
   CO_TRY_STATUS(co_await core_.accounts.put_policy(user, name, document, core_.soon()));
   co_return policies_of(user);
 }
@@ -151,7 +152,7 @@ Task<Result<api::AccessDecision>> PoliciesApi::explain(api::AccessQuestion reque
     const KeyTerms terms = terms_of(*key);
     if (terms.disabled) co_return api::AccessDecision{false, "the key is disabled"};
     if (terms.has_expired(doubt.asker.context.now))
-      co_return api::AccessDecision{false, "the key has expired at " + iso8601(terms.ends)};
+      co_return api::AccessDecision{false, "the key expired at " + iso8601(terms.ends)};
     doubt.asker.who = {false, key->access_key, key->user_id, key->display_name,
                        key->create_buckets};
     doubt.asker.who.terms = key->terms, doubt.asker.limits = terms.limits;
@@ -190,7 +191,7 @@ Task<Result<api::AccessDecision>> PoliciesApi::explain(api::AccessQuestion reque
   if (there) object = {there->info.owner, there->info.acl, there->info.tags};
   if (!doubt.tags.empty()) object.tags = doubt.tags;
   api::AccessDecision shown = describe_decision(decide(doubt.asker, doubt.what, **bucket, &object));
-  if (!there) shown.reason += "; there is no such object now";
+  if (!there) shown.reason += "; the object does not currently exist";
   co_return shown;
 }
 

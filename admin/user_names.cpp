@@ -50,12 +50,12 @@ Task<Result<std::string>> UserNames::find(std::string wanted, TimePoint deadline
   if (ids.size() == 1) co_return ids.front();
   CO_TRY_STATUS(current);
   if (!ids.empty())
-    co_return fail(ErrorCode::kInvalid, "several users are called " + wanted +
-                                            ": give the id, which covey key list shows");
+    co_return fail(ErrorCode::kInvalid, "several users are named " + wanted +
+                                            "; specify the user ID shown by covey key list");
   std::string meant = nearest_name(wanted, names);
-  co_return fail(ErrorCode::kNotFound, "no user is called " + wanted +
-                                           (meant.empty() ? "; covey key list shows them"
-                                                          : "; did you mean " + meant + "?"));
+  co_return fail(ErrorCode::kNotFound,
+                 "there is no user named " + wanted +
+                     (meant.empty() ? "; see covey user list" : "; did you mean " + meant + "?"));
 }
 
 }  // namespace covey

@@ -20,10 +20,12 @@ constexpr int64_t kValidMsMax = 1000 * 365 * int64_t{86'400'000};
 // A fresh key pair, or the one that is imported.
 Result<AccessKey> key_from(const api::NewKey& request, WallTime now) {
   if (request.name.empty() || request.name.size() > 128)
-    return fail(ErrorCode::kInvalid, "give the key a name of 1 to 128 characters: --name alice");
+    return fail(ErrorCode::kInvalid,
+                "a key needs a name of 1 to 128 characters, for example --name alice");
   AccessKey key = KeyUsers::generate(request.name, now);
   if (request.access_key.empty() != request.secret_key.empty())
-    return fail(ErrorCode::kInvalid, "an imported key needs both its access key and its secret");
+    return fail(ErrorCode::kInvalid,
+                "importing a key requires both the access key and the secret key");
   if (!request.access_key.empty())
     key.access_key = request.access_key, key.secret_key = request.secret_key;
   if (!request.new_user_id.empty()) key.user_id = request.new_user_id;
@@ -34,10 +36,12 @@ Result<AccessKey> key_from(const api::NewKey& request, WallTime now) {
 Result<KeyTerms> terms_from(const api::NewKey& request, WallTime now) {
   KeyTerms terms{.ends = {request.expires_ms}, .description = request.description};
   if (request.valid_ms != 0) terms.ends = {now.ms + std::min(request.valid_ms, kValidMsMax)};
-  if (terms.has_expired(now)) return fail(ErrorCode::kInvalid, "the key's expiry has passed");
+  if (terms.has_expired(now))
+    return fail(ErrorCode::kInvalid, "the expiration time is in the past");
   if (terms.description.size() > kKeyDescriptionBytesMax ||
       std::ranges::any_of(terms.description, is_control))
-    return fail(ErrorCode::kInvalid, "a key's description is one line of at most 256 bytes");
+    return fail(ErrorCode::kInvalid,
+                "a key's description must be a single line of at most 256 bytes");
   if (request.policy.empty() && request.buckets.empty()) return terms;
   TRY(terms.policy,
       key_policy(request.policy.empty() ? "readwrite" : request.policy, request.buckets));
@@ -129,7 +133,7 @@ Task<Result<api::KeyPair>> UsersApi::create_key(api::NewKey request) {
     key.create_buckets &= core_.accounts.new_key(key.user_id).create_buckets;
   } else if (users_.display_name(key.user_id)) {
     co_return fail(ErrorCode::kAlreadyExists,
-                   "a user with that id exists: --user gives that user another key");
+                   "a user with this ID already exists; use --user to add a key to that user");
   }
   CO_TRY_STATUS(co_await core_.accounts.create_key(key, core_.soon()));
   const api::Key shown = describe_key(key);
@@ -205,7 +209,7 @@ Task<Result<api::User>> UsersApi::disable_user(api::UserState request) {
 
 Task<Result<api::User>> UsersApi::change_user(api::UserChange request) {
   if (!request.quota && !request.create_buckets)
-    co_return fail(ErrorCode::kInvalid, "give the user's create_buckets or quota");
+    co_return fail(ErrorCode::kInvalid, "specify create_buckets or quota");
   CO_TRY(const std::string id, co_await find_user(request.user));
   if (request.quota) {
     CO_TRY(const Quota quota, changed_quota(quotas_.of_user(id), *request.quota));
@@ -215,8 +219,9 @@ Task<Result<api::User>> UsersApi::change_user(api::UserChange request) {
   }
   std::vector<AccessKey> keys = core_.accounts.keys_of(id);
   if (keys.empty())
-    co_return fail(ErrorCode::kInvalid,
-                   "the user has no key yet: covey key create --user " + request.user);
+    co_return fail(
+        ErrorCode::kInvalid,
+        "the user has no access key; create one with: covey key create --user " + request.user);
   for (AccessKey& key : keys) {
     key = users_.find(key.access_key).value_or(key);  // it may have changed during this loop
     key.create_buckets = *request.create_buckets;

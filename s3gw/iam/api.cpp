@@ -232,7 +232,7 @@ Result<uint64_t> IamCall::number(std::string_view name, uint64_t least, uint64_t
   const auto number = parse_number(value);
   if (number && *number >= least && *number <= most) return *number;
   return s3_error(S3Code::kValidationError, "The parameter " + std::string(name) +
-                                                " is a number from " + std::to_string(least) +
+                                                " must be a number from " + std::to_string(least) +
                                                 " to " + std::to_string(most) + ".");
 }
 
@@ -271,7 +271,7 @@ Task<Result<HttpResponse>> IamApi::serve(Call& call) {
   const IamAction* action = find_action(call);
   if (!action)
     co_return s3_error(S3Code::kInvalidAction,
-                       "This version of Covey has no action that is called " +
+                       "This version of Covey does not support the action " +
                            (call.has("Action") ? *call.param("Action") : ""));
   call.route.operation = action->name;
   const Service& service = *action->service;
@@ -281,8 +281,8 @@ Task<Result<HttpResponse>> IamApi::serve(Call& call) {
   const auto& level = call.gateway.settings().level;
   if (level && level() < kIamLevel)
     co_return s3_error(S3Code::kServiceUnavailable,
-                       "Some nodes run a release that knows neither STS nor IAM: try again when "
-                       "all have been upgraded.");
+                       "Some nodes are running a release that does not support STS and IAM. Try "
+                       "again after upgrading them.");
   call.asker = asker_of(call);
   Status current;
   if (&service == &kIam) {

@@ -72,9 +72,10 @@ Status check_cluster_rights(const IamCall& call, std::string_view action) {
       !escapes_session(call, action))
     return {};
   if (decide_service(*call.call.asker, "covey:ManageUsers", "*").allowed()) return {};
-  return s3_error(S3Code::kAccessDenied,
-                  "This request changes who has covey: actions, so it needs covey:ManageUsers. An "
-                  "operator can allow that on any node: covey user policy put USER covey-admin");
+  return s3_error(
+      S3Code::kAccessDenied,
+      "This request affects permissions for covey: actions, so it requires covey:ManageUsers. An "
+      "operator can grant that on any node: covey user policy put USER covey-admin");
 }
 
 }  // namespace covey

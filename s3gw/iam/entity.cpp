@@ -64,7 +64,7 @@ Status add_tags(const IamCall& call, rows::IamRow& row) {
   for (const auto& [key, value] : call.pairs("Tags", "Key", "Value")) {
     if (key.empty() || key.size() > kTagKeyMax || value.size() > kTagValueMax)
       return s3_error(S3Code::kValidationError,
-                      "A tag's key has 1 to 128 characters, its value at most 256.");
+                      "A tag key must have 1 to 128 characters, and a tag value at most 256.");
     auto& tags = *row.mutable_tags();
     auto known = std::find_if(tags.begin(), tags.end(),
                               [&key = key](const auto& tag) { return tag.key() == key; });
@@ -75,7 +75,7 @@ Status add_tags(const IamCall& call, rows::IamRow& row) {
     known->set_value(value);
   }
   if (static_cast<size_t>(row.tags_size()) <= kTagsMax) return {};
-  return s3_error(S3Code::kLimitExceeded, "There can be at most 50 tags.");
+  return s3_error(S3Code::kLimitExceeded, "At most 50 tags are allowed.");
 }
 
 void remove_tags(const IamCall& call, rows::IamRow& row) {
@@ -114,9 +114,9 @@ static Result<rows::IamRow> find_user(const IamCall& call, const std::string& na
   if (found == all.end())
     return s3_error(S3Code::kNoSuchEntity, "The user with name " + name + " cannot be found.");
   if (!name.empty() && std::find_if(found + 1, all.end(), is_it) != all.end())
-    return s3_error(S3Code::kValidationError,
-                    "Several users are called " + name +
-                        ": covey key list shows them, covey user tells them apart by their ids.");
+    return s3_error(
+        S3Code::kValidationError,
+        "Several users are named " + name + ". Manage them by ID with the covey user command.");
   return *found;
 }
 

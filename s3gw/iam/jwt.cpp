@@ -263,15 +263,14 @@ Result<Jwt> read_jwt(std::string_view token) {
   const size_t first = token.find('.');
   const size_t second = first == token.npos ? token.npos : token.find('.', first + 1);
   if (second == token.npos || token.find('.', second + 1) != token.npos)
-    return wrong_token("a token has three parts with a dot between them");
+    return wrong_token("the token must consist of three parts separated by dots");
   const auto header = decode_object(token.substr(0, first));
   const auto claims = decode_object(token.substr(first + 1, second - first - 1));
   auto signature = decode(token.substr(second + 1));
   if (!header || !claims || !signature)
-    return wrong_token("the token's parts are no JSON in base64url");
+    return wrong_token("the token's parts are not base64url-encoded JSON");
   // RFC 7515: whoever does not understand what is critical must refuse it.
-  if (header->contains("crit"))
-    return wrong_token("the token has a critical header that is not known");
+  if (header->contains("crit")) return wrong_token("the token has an unsupported critical header");
   Jwt read;
   read.algorithm = json_text(*header, "alg");
   read.key_id = json_text(*header, "kid");
@@ -287,9 +286,10 @@ Result<Jwt> read_jwt(std::string_view token) {
 
 Result<std::vector<WebKey>> read_web_keys(std::string_view document) {
   const json set = json::parse(document, nullptr, false);
-  if (set.is_discarded() || !set.is_object()) return wrong_token("the key set is no JSON object");
+  if (set.is_discarded() || !set.is_object())
+    return wrong_token("the key set is not a JSON object");
   const auto listed = set.find("keys");
-  if (listed == set.end() || !listed->is_array()) return wrong_token("the key set lists no keys");
+  if (listed == set.end() || !listed->is_array()) return wrong_token("the key set is empty");
   std::vector<WebKey> keys;
   for (const json& one : *listed) {
     if (keys.size() == kKeysMax) break;

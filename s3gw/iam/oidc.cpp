@@ -47,27 +47,27 @@ bool any_signed(const std::vector<WebKey>& keys, const Jwt& token) {
 
 Status check_issuer_url(std::string_view url) {
   if (url.find_first_of("?#@ \r\n") != url.npos || url.size() > kUrlBytesMax)
-    return fail(ErrorCode::kInvalid, "an issuer's URL has no query, and at most 255 characters");
+    return fail(ErrorCode::kInvalid,
+                "an issuer URL must have at most 255 characters and no query string");
   if (is_private_url(url)) return {};
   return fail(ErrorCode::kInvalid,
-              "an issuer's URL begins with https://; http:// is for one on the same box, as "
-              "http://127.0.0.1:8080");
+              "an issuer URL must begin with https://; http:// is allowed only for a loopback "
+              "address such as http://127.0.0.1:8080");
 }
 
 Status check_token_times(const Jwt& token, WallTime now) {
   const int64_t now_s = now.ms / 1000;
   if (!token.expires_s || !token.issued_s)
     return s3_error(S3Code::kInvalidIdentityToken,
-                    "The token does not say when it was made and when it ends.");
+                    "The token has no issue time or no expiration time.");
   if (*token.expires_s + kClockSkewS <= now_s)
-    return s3_error(
-        S3Code::kExpiredTokenException,
-        "Token expired: it ended " + std::to_string(now_s - *token.expires_s) + " seconds ago.");
+    return s3_error(S3Code::kExpiredTokenException, "Token expired: its validity ended " +
+                                                        std::to_string(now_s - *token.expires_s) +
+                                                        " seconds ago.");
   if (token.not_before_s.value_or(*token.issued_s) > now_s + kClockSkewS ||
       *token.issued_s > now_s + kClockSkewS)
-    return s3_error(
-        S3Code::kInvalidIdentityToken,
-        "The token does not hold yet: look at the clocks of the issuer and of this node.");
+    return s3_error(S3Code::kInvalidIdentityToken,
+                    "The token is not valid yet. Check the clocks of the issuer and this node.");
   return {};
 }
 
@@ -84,11 +84,11 @@ Task<Result<std::vector<WebKey>>> OidcKeys::fetch_keys(std::string name, bool pa
   const nlohmann::json found = nlohmann::json::parse(text, nullptr, false);
   const std::string said = json_text(found, "issuer");
   if (!said.empty() && said != name)
-    co_return fail(ErrorCode::kInvalid, "its discovery document is of another issuer, " + said);
+    co_return fail(ErrorCode::kInvalid, "its discovery document names a different issuer, " + said);
   issuer(name)->endpoints = endpoints_in(found);
   std::string keys_url = json_text(found, "jwks_uri");
   if (!is_endpoint_url(keys_url))
-    co_return fail(ErrorCode::kInvalid, "its discovery document has no jwks_uri with https");
+    co_return fail(ErrorCode::kInvalid, "its discovery document has no HTTPS jwks_uri");
   CO_TRY(text, co_await fetch_(std::move(keys_url), patient));
   co_return read_web_keys(text);
 }
@@ -110,7 +110,7 @@ Task<void> OidcKeys::refresh(std::string name, bool patient) {
     known->keys = std::move(*keys);
     known->fetched = known->tried;
   } else {
-    log_warn("the keys of the identity provider {} could not be fetched: {}", name, known->why);
+    log_warn("cannot fetch the keys of identity provider {}: {}", name, known->why);
   }
   known->over = nullptr;
   over->set();

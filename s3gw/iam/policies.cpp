@@ -55,7 +55,7 @@ Result<rows::IamRow> find_managed(const IamCall& call) {
 Result<rows::IamRow> find_own_managed(const IamCall& call) {
   TRY(rows::IamRow row, find_managed(call));
   if (row.account() == "aws")
-    return s3_error(S3Code::kAccessDenied, "Ready-made policies cannot be changed.");
+    return s3_error(S3Code::kAccessDenied, "Built-in policies cannot be changed.");
   return row;
 }
 

@@ -21,11 +21,11 @@ Result<rows::IamRow> find_provider(const IamCall& call) {
 
 Status add_audience(rows::IamRow& row, const std::string& audience) {
   if (audience.empty() || audience.size() > kAudienceBytesMax)
-    return s3_error(S3Code::kValidationError, "A client id has 1 to 255 characters.");
+    return s3_error(S3Code::kValidationError, "A client ID must have 1 to 255 characters.");
   const auto& known = row.audiences();
   if (std::find(known.begin(), known.end(), audience) != known.end()) return {};
   if (static_cast<size_t>(known.size()) >= kAudiencesMax)
-    return s3_error(S3Code::kLimitExceeded, "A provider has at most 100 client ids.");
+    return s3_error(S3Code::kLimitExceeded, "A provider can have at most 100 client IDs.");
   row.add_audiences(audience);
   return {};
 }
@@ -34,11 +34,11 @@ Status add_audience(rows::IamRow& row, const std::string& audience) {
 Status set_thumbprints(const IamCall& call, rows::IamRow& row) {
   const std::vector<std::string> given = call.members("ThumbprintList");
   if (given.size() > kThumbprintsMax)
-    return s3_error(S3Code::kLimitExceeded, "A provider has at most 5 thumbprints.");
+    return s3_error(S3Code::kLimitExceeded, "A provider can have at most 5 thumbprints.");
   row.clear_thumbprints();
   for (const std::string& one : given) {
     if (one.size() != 40 || one.find_first_not_of("0123456789abcdefABCDEF") != one.npos)
-      return s3_error(S3Code::kValidationError, "A thumbprint has 40 hexadecimal digits.");
+      return s3_error(S3Code::kValidationError, "A thumbprint must have 40 hexadecimal digits.");
     row.add_thumbprints(one);
   }
   return {};

@@ -19,7 +19,7 @@ Result<std::string> read_trust(const IamCall& call, std::string_view parameter) 
 Status read_description(const IamCall& call, rows::IamRow& row) {
   const std::string text = call.text("Description");
   if (text.size() > kDescriptionBytesMax)
-    return s3_error(S3Code::kValidationError, "A description has at most 1000 characters.");
+    return s3_error(S3Code::kValidationError, "The description must not exceed 1000 characters.");
   row.set_description(text);
   return {};
 }

@@ -30,20 +30,19 @@ tl::unexpected<Error> wrong_tag(std::string message) {
 }
 
 Status check(const SessionTags& tags) {
-  if (tags.size() > kSessionTagsMax) return wrong_tag("A session has at most 50 tags.");
+  if (tags.size() > kSessionTagsMax) return wrong_tag("A session can have at most 50 tags.");
   std::set<std::string> keys;
   for (const SessionTag& tag : tags) {
     const std::string key = lower(tag.key);
     if (key.empty() || characters(key) > kKeyMax || characters(tag.value) > kValueMax ||
         !plain_tag(key) || !plain_tag(tag.value) || key.starts_with("aws:"))
-      return wrong_tag(
-          "\"" + tag.key +
-          "\" is no tag of a session: its key has 1 to 128 characters and does not begin "
-          "with aws:, its value has at most 256, and both have letters, digits, spaces and "
-          "_.:/=+-@ only.");
+      return wrong_tag("\"" + tag.key +
+                       "\" is not a valid session tag. The key must have 1 to 128 characters and "
+                       "must not begin with aws:, the value can have at most 256, and both may "
+                       "contain only letters, digits, spaces and _.:/=+-@.");
     if (!keys.insert(key).second)
       return wrong_tag("The tag " + tag.key +
-                       " is there twice: capital letters make no difference.");
+                       " is specified twice. Tag keys are case-insensitive.");
   }
   return {};
 }
@@ -54,7 +53,7 @@ Result<SessionTags> with_transitive(SessionTags tags, const std::vector<std::str
       return lower(tag.key) == lower(key);
     });
     if (found == tags.end())
-      return wrong_tag("The tag " + key + " is to be transitive, and is not among those passed.");
+      return wrong_tag("The tag " + key + " is marked as transitive but was not passed.");
     found->transitive = true;
   }
   TRY_STATUS(check(tags));
@@ -88,7 +87,7 @@ Result<SessionTags> with_inherited(SessionTags passed, const Session* caller) {
     for (const SessionTag& one : passed)
       if (lower(one.key) == lower(tag.key))
         return wrong_tag("The tag " + one.key +
-                         " comes from the session that asks, and cannot be changed.");
+                         " is inherited from the calling session and cannot be changed.");
     passed.push_back(tag);
   }
   TRY_STATUS(check(passed));

@@ -57,7 +57,7 @@ Status read_limits(const IamCall& call, Session& session) {
   session.policy = call.text("Policy");
   if (session.policy.size() > kPolicyCharactersMax)
     return s3_error(S3Code::kPackedPolicyTooLarge,
-                    "A session's policy has at most 2048 characters.");
+                    "A session policy must not exceed 2048 characters.");
   if (!session.policy.empty()) {
     TRY_STATUS(check_document(session.policy));
   }
@@ -67,7 +67,7 @@ Status read_limits(const IamCall& call, Session& session) {
     session.policy_arns.push_back(arn);
   }
   if (session.policy_arns.size() > kPolicyArnsMax)
-    return s3_error(S3Code::kValidationError, "A session has at most 10 managed policies.");
+    return s3_error(S3Code::kValidationError, "A session can have at most 10 managed policies.");
   return {};
 }
 
@@ -78,9 +78,9 @@ Result<uint64_t> packed_size(const Session& session) {
   const uint64_t percent =
       std::max(100 * session.policy.size() / kPolicyCharactersMax, 100 * bytes / kLimitsBytesMax);
   if (percent <= 100) return percent;
-  return s3_error(S3Code::kPackedPolicyTooLarge, "The session's policy and tags are " +
-                                                     std::to_string(percent) +
-                                                     "% of what a session can have.");
+  return s3_error(
+      S3Code::kPackedPolicyTooLarge,
+      "The session policy and tags use " + std::to_string(percent) + "% of the allowed size.");
 }
 
 tl::unexpected<Error> may_not(const std::string& who, const std::string& action,
@@ -120,7 +120,7 @@ Result<std::string> read_source_identity(const IamCall& call, const std::string&
   if (!session || session->source_identity.empty()) return given;
   if (given.empty() || given == session->source_identity) return session->source_identity;
   return may_not(caller_arn(call), kSetSourceIdentity, role_arn,
-                 "the session already has another source identity");
+                 "the session already has a different source identity");
 }
 
 // The requested role, if its trust policy lets the user assume it. The request's values are added
@@ -129,7 +129,7 @@ Result<IamRef> find_role(const IamCall& call, const WantedRole& wanted, const Po
                          const std::string& name, const std::string& action,
                          RequestContext& context) {
   const IamRef role = find_by_arn(call.deps.iam, IamKind::kRole, wanted.arn);
-  if (!role) return may_not(name, action, wanted.arn, "there is no such role");
+  if (!role) return may_not(name, action, wanted.arn, "the role does not exist");
   tell_tags(context, wanted.passed, *role);
   const auto trust = Policy::read_trust(role->document());
   if (!trust) return may_not(name, action, wanted.arn, "its trust policy cannot be read");
@@ -140,10 +140,11 @@ Result<IamRef> find_role(const IamCall& call, const WantedRole& wanted, const Po
     return trust->ask(question).answer;
   };
   if (answer(action) != Answer::kAllow)
-    return may_not(name, action, wanted.arn, "its trust policy does not let the user assume it");
+    return may_not(name, action, wanted.arn,
+                   "its trust policy does not allow the user to assume it");
   if (!wanted.tags.empty() && answer(kTagSession) != Answer::kAllow)
     return may_not(name, kTagSession, wanted.arn,
-                   "its trust policy does not let the user pass session tags");
+                   "its trust policy does not allow the user to pass session tags");
   if (!wanted.source_identity.empty() && answer(kSetSourceIdentity) == Answer::kDeny)
     return may_not(name, kSetSourceIdentity, wanted.arn, "its trust policy denies it");
   return role;
@@ -216,7 +217,7 @@ Result<Session> session_of_caller(const IamCall& call) {
   if (is_disabled(call.call.asker->policies.get()))
     return s3_error(S3Code::kAccessDenied, "This user is disabled.");
   if (call.has("SerialNumber") || call.has("TokenCode"))
-    return s3_error(S3Code::kNotImplemented, "Codes of a second factor are not implemented.");
+    return s3_error(S3Code::kNotImplemented, "MFA codes are not implemented.");
   Session session;
   session.principal = call.who().user_id;
   session.made_with = call.who().access_key;
@@ -243,9 +244,9 @@ Task<Status> assume_self(IamCall& call) {
   if (!decision.allowed() && !decision.policy.empty())
     co_return may_not(caller_arn(call), "sts:AssumeRole", "*", full_reason(decision));
   if (asker.limits)
-    co_return s3_error(
-        S3Code::kAccessDenied,
-        "A key with its own policy needs a role. Use another key, or GetSessionToken.");
+    co_return s3_error(S3Code::kAccessDenied,
+                       "A key that has its own policy must specify a role. Use a different key, or "
+                       "call GetSessionToken.");
   CO_TRY_STATUS(read_limits(call, session));
   CO_TRY(const uint64_t seconds,
          call.number("DurationSeconds", kSecondsMin, kMinioSecondsMax, 3600));
@@ -265,8 +266,8 @@ Result<std::string> audience_of(const Jwt& token, const rows::IamRow& provider) 
     for (const std::string& audience : said->second)
       for (const std::string& known : provider.audiences())
         if (audience == known) return audience;
-  return bad_token("Incorrect token audience: it is none of those that the provider " +
-                   provider.name() + " has here.");
+  return bad_token("Incorrect token audience: it is not a client ID of the provider " +
+                   provider.name() + ".");
 }
 
 // Whom the issuer's keys prove, and who the issuer is.
@@ -297,8 +298,8 @@ Task<Result<WebIdentity>> read_web_identity(IamCall& call) {
   Jwt to_prove = who.token;
   auto proved = co_await call.deps.oidc.has_signed(issuer, std::move(to_prove));
   if (!proved) co_return s3_error(S3Code::kIDPCommunicationError, proved.error().message);
-  if (!*proved) co_return bad_token("No key of " + issuer + " made the token's signature.");
-  if (who.token.claim("sub").empty()) co_return bad_token("The token names no subject.");
+  if (!*proved) co_return bad_token("The token was not signed with any key of " + issuer + ".");
+  if (who.token.claim("sub").empty()) co_return bad_token("The token has no subject.");
   co_return who;
 }
 
@@ -334,7 +335,7 @@ Task<Status> assume_role(IamCall& call) {
   if (without_role) co_return co_await assume_self(call);
   CO_TRY(WantedRole wanted, read_wanted_role(call));
   if (call.has("SerialNumber") || call.has("TokenCode"))
-    co_return s3_error(S3Code::kNotImplemented, "Codes of a second factor are not implemented.");
+    co_return s3_error(S3Code::kNotImplemented, "MFA codes are not implemented.");
   CO_TRY(wanted.source_identity, read_source_identity(call, wanted.arn));
   CO_TRY(wanted.passed, read_session_tags(call));
   CO_TRY(wanted.tags, with_inherited(wanted.passed, call.who().session.get()));

@@ -12,7 +12,7 @@ Result<rows::IamRow> find_tagged(const IamCall& call, IamKind kind) {
   TRY(const std::string arn,
       call.needed(kind == IamKind::kPolicy ? "PolicyArn" : "OpenIDConnectProviderArn", 2048));
   if (const IamRef found = find_by_arn(call.deps.iam, kind, arn)) return *found;
-  return s3_error(S3Code::kNoSuchEntity, "There is nothing called " + arn + ".");
+  return s3_error(S3Code::kNoSuchEntity, "No entity has the ARN " + arn + ".");
 }
 
 }  // namespace

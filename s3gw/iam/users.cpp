@@ -112,7 +112,8 @@ Task<Status> update_access_key(IamCall& call) {
   CO_TRY(const AccessKey key, named_key(call));
   const std::string status = call.text("Status");
   if (!has_word("Active Inactive", status))
-    co_return s3_error(S3Code::kValidationError, "The parameter Status is Active or Inactive.");
+    co_return s3_error(S3Code::kValidationError,
+                       "The parameter Status must be Active or Inactive.");
   co_return co_await call.deps.accounts.set_key_disabled(key.access_key, status == "Inactive",
                                                          call.soon());
 }

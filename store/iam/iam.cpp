@@ -90,7 +90,7 @@ void Iam::reload(std::string_view key) {
   if (row->ParseFromString(*kept))
     rows_[std::string(key)] = std::move(row);
   else
-    log_error("the IAM row \"{}\" cannot be read", key);
+    log_error("cannot read IAM record \"{}\"", key);
 }
 
 IamRef Iam::find(IamKind kind, std::string_view name) const {

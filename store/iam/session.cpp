@@ -114,7 +114,7 @@ SessionCredentials seal_session(const Session& session, const SessionKey& key) {
 
 Result<OpenedSession> open_session(std::string_view access_key, std::string_view token,
                                    const SessionKeys& keys, WallTime now) {
-  const auto malformed = [] { return fail(ErrorCode::kInvalid, "it is no session token"); };
+  const auto malformed = [] { return fail(ErrorCode::kInvalid, "invalid session token"); };
   if (token.size() > kTokenBytesMax) return malformed();
   std::string raw(token.size(), '\0');
   size_t size = 0;
@@ -125,12 +125,12 @@ Result<OpenedSession> open_session(std::string_view access_key, std::string_view
     return malformed();
   raw.resize(size);
   const SessionKey* key = keys.find(std::string_view(raw).substr(1, SessionKey::kNameBytes));
-  if (!key) return fail(ErrorCode::kNotFound, "the session's key is not known, or has ended");
+  if (!key) return fail(ErrorCode::kNotFound, "the session key is unknown or has expired");
   const auto plain = open_text(std::string_view(raw).substr(kHeadBytes), access_key, key->bytes);
   if (!plain) return malformed();
   auto session = unpacked(*plain);
   if (!session) return malformed();
-  if (session->ends.ms <= now.ms) return fail(ErrorCode::kStale, "the session has ended");
+  if (session->ends.ms <= now.ms) return fail(ErrorCode::kStale, "the session has expired");
   return OpenedSession{std::move(*session), secret_of(access_key, *key)};
 }
 

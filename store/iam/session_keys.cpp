@@ -48,8 +48,9 @@ void SessionKeys::reload(std::string_view row_key) {
   SessionKey key;
   const auto opened = sealer_.open(row.sealed_key(), row_key);
   if (!opened || opened->plain.size() != key.bytes.size()) {
-    log_warn("session key {} was sealed under another cluster secret: its sessions have ended",
-             name);
+    log_warn(
+        "cannot decrypt session key {} with the cluster secret; its sessions are no longer valid",
+        name);
     return;
   }
   std::copy(opened->plain.begin(), opened->plain.end(), key.bytes.begin());

@@ -26,21 +26,21 @@ Status check_identity(const Inventory& inventory, const Doc& cluster, IamKind ki
   if (!change.is_new) return {};
   const std::string path = change.text("path"), account = change.text("account");
   if (!path.starts_with('/') || !path.ends_with('/') || !is_word(path, "/+=,.@_-", 512))
-    return wrong_field("path", "a path begins and ends with /");
+    return wrong_field("path", "path must begin and end with /");
   if (!account.empty() && inventory.users.account_named(account).empty())
-    return wrong_field("account", "an account is a user's name, or has 12 digits");
+    return wrong_field("account", "account must be a user name or a 12-digit number");
   if (kind == IamKind::kUser) return {};
   if (!is_iam_name(change.name))
-    return wrong_field("", "the name has 1 to 128 letters, digits and characters of +=,.@_-");
+    return wrong_field("", "the name must consist of 1 to 128 letters, digits or +=,.@_-");
   if (const IamRef other = inventory.core.accounts.iam().find(kind, change.name))
-    return wrong_field("",
-                       "the cluster has " + other->name() + ": write the name in that letter case");
+    return wrong_field("", "the name differs only in case from the existing " + other->name() +
+                               "; use that spelling");
   // IAM does not tell names apart by their letter case.
   for (const auto& [other, fields] :
        cluster.at(kind == IamKind::kGroup ? "group" : "policy").items())
     if (other != change.name && lower(other) == lower(change.name))
-      return wrong_field("",
-                         "only its letter case tells it from " + other + ": choose another name");
+      return wrong_field(
+          "", "the name differs only in case from " + other + "; choose a different name");
   return {};
 }
 
@@ -115,7 +115,7 @@ Task<Result<std::string>> why_policy_kept(const Inventory& inventory, std::strin
   const Iam& iam = inventory.core.accounts.iam();
   for (const std::string& id : iam.linked(Iam::Link::kPolicy, policy_arn(iam, name)))
     if (const std::string label = inventory.users.label_of(id); label.starts_with("role/"))
-      co_return label + " has it";
+      co_return label + " depends on it";
   co_return std::string();
 }
 
@@ -160,19 +160,20 @@ Status check_held_policies(const Doc& cluster, EntryChange& change) {
     documents[name] = document;
     if (document == change.before.at("inline_policies").value(name, Doc())) continue;
     if (!is_iam_name(name) || is_revocation_policy(name))
-      return wrong_field("inline_policies", name + " cannot be the name of a policy");
+      return wrong_field("inline_policies", name + " is not a valid policy name");
     TRY_STATUS(check_document_field("inline_policies", document));
   }
   for (const std::string& name : names)
     if (is_ready(name) && documents.contains(name))
-      return wrong_field("inline_policies", name + " is a ready-made policy: choose another name");
+      return wrong_field("inline_policies",
+                         name + " is a built-in policy; choose a different name");
   change.after["policies"] = names, change.after["inline_policies"] = documents;
   const size_t own = documents.size() + static_cast<size_t>(std::ranges::count_if(names, is_ready));
   if (own > kFileOwnPoliciesMax &&
       (change.differs("policies") || change.differs("inline_policies")))
     return wrong_field("policies",
-                       "give at most 9 inline and ready-made policies; those with a "
-                       "section [policy.NAME] do not count");
+                       "at most 9 inline and built-in policies are allowed; policies with a "
+                       "[policy.NAME] section do not count");
   return {};
 }
 
@@ -296,17 +297,18 @@ LiveEntries read_users(Inventory& inventory) {
 
 Status check_user(const Inventory& inventory, const Doc& cluster, EntryChange& change) {
   const UserLabels& users = inventory.users;
-  if (change.name.starts_with("role/")) return wrong_field("", "a file cannot set a role");
+  if (change.name.starts_with("role/"))
+    return wrong_field("", "roles cannot be defined in a cluster file");
   if (change.is_new && users.is_ambiguous(change.name) && change["id"] == "")
-    return wrong_field("", "several users have this name: add the id, which covey user list shows");
+    return wrong_field("", "several users have this name; add the id shown by covey user list");
   const std::string id = users.id_of(change.name);
   if (users.label_of(id) != change.name)
-    return wrong_field("id", "that is the id of user " + users.label_of(id));
+    return wrong_field("id", "this id belongs to user " + users.label_of(id));
   for (const std::string& text : {change.name, change.text("name"), id})
     if (change.is_new && (text.size() > 128 || std::ranges::any_of(text, is_control)))
-      return wrong_field("", "a name or an id is one line of at most 128 bytes");
+      return wrong_field("", "name and id must each be a single line of at most 128 bytes");
   if (change.is_new && id.find(' ') != std::string::npos)
-    return wrong_field("id", "an id has no spaces");
+    return wrong_field("id", "id must not contain spaces");
   TRY_STATUS(check_identity(inventory, cluster, IamKind::kUser, change));
   return check_held_policies(cluster, change);
 }

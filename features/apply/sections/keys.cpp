@@ -31,23 +31,24 @@ Status check_key(const Inventory& inventory, const Doc& cluster, EntryChange& ch
   if (const Status good = check_access_key(change.name, change.text("secret")); !good)
     return wrong_field("secret", good.error().message);
   if (change.name == inventory.sources.root_key && change.differs("secret"))
-    return wrong_field(
-        "secret", "the root key gets its secret from the node's environment: remove this line");
+    return wrong_field("secret",
+                       "the root key's secret is set by the node's environment; remove this line");
   if (change.given.contains("buckets") && change["buckets"].empty())
-    return wrong_field("buckets", "buckets is empty: name one, or leave it out for all buckets");
+    return wrong_field(
+        "buckets", "buckets is empty; list at least one bucket, or omit it to allow all buckets");
   if (!cluster.at("user").contains(change.text("user")))
-    return wrong_field("user", "a key needs a user who has a section [user.NAME], or exists");
+    return wrong_field("user", "the key's user must already exist or have a [user.NAME] section");
   for (const char* field : {"name", "label", "description"}) {
     const std::string text = change.text(field);
     if (change.differs(field) &&
         (text.size() > kKeyDescriptionBytesMax || std::ranges::any_of(text, is_control)))
-      return wrong_field(field, std::string(field) + " is one line of at most 256 bytes");
+      return wrong_field(field, std::string(field) + " must be a single line of at most 256 bytes");
   }
   // `buckets` is only another way to write a policy.
   const std::vector<std::string> buckets = std::exchange(change.after["buckets"], Doc::array());
   if (buckets.empty() && (!change.differs("policy") || change["policy"] == "")) return {};
   if (!buckets.empty() && (change["policy"] == "" || !change.differs("policy")))
-    return wrong_field("buckets", "buckets needs a policy: readonly, readwrite or writeonly");
+    return wrong_field("buckets", "buckets requires policy to be readonly, readwrite or writeonly");
   const auto document = key_policy(change["policy"], buckets);
   if (!document) return wrong_field("policy", document.error().message);
   change.after["policy"] = compact_document(*document);

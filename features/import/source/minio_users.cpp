@@ -30,17 +30,16 @@ Task<Result<MinioExport>> fetch_minio_export(Runtime runtime, S3Client& client) 
   const int status = refusal_of(reply.error()).status;
   if (status == 403)
     co_return fail(ErrorCode::kDenied,
-                   "MinIO does not give its users to this key. Give the key and the secret of its "
-                   "root (MINIO_ROOT_USER), or import with --no-users");
+                   "MinIO denied this key access to its users. Use the MinIO root credentials "
+                   "(MINIO_ROOT_USER), or import with --no-users");
   if ((status >= 400 && status < 500 && status != 429) || status == 501)
     co_return fail(ErrorCode::kInvalid,
-                   "the store does not export its users, as MinIO has done since mid-2022. Import "
-                   "with --no-users, or with covey import s3");
+                   "the source store cannot export its users, which requires MinIO from mid-2022 "
+                   "or later. Import with --no-users, or use covey import s3");
   if (reply.error().message.find("empty actions") != std::string::npos)
-    co_return fail(
-        ErrorCode::kInvalid,
-        "MinIO cannot export its users, because this release of it cannot read back a "
-        "policy with NotAction. Rewrite that policy with Action, or import with --no-users");
+    co_return fail(ErrorCode::kInvalid,
+                   "this MinIO release cannot export its users because a policy uses NotAction. "
+                   "Rewrite that policy with Action, or import with --no-users");
   co_return tl::unexpected<Error>(std::move(reply).error());
 }
 

@@ -79,11 +79,12 @@ Result<rows::IamRow> McCall::make(IamKind kind, const std::string& name) const {
   const Iam& iam = accounts.iam();
   if (iam.find(kind, name)) row.set_name(name + suffix_of_root(root));
   if (!is_iam_name(row.name()) || name.ends_with(suffix_of_root(root)))
-    return mc_invalid(fmt::format("The name of a {} has 1 to 115 letters, digits and +=,.@_-",
+    return mc_invalid(fmt::format("A {} name must consist of 1 to 115 letters, digits or +=,.@_-",
                                   mc_kind(kind).word));
   if (iam.find(kind, row.name()))
     return mc_invalid(fmt::format(
-        "Another {} has this name in other letter case. Choose a new one.", mc_kind(kind).word));
+        "The name differs only in case from that of another {}. Choose a different name.",
+        mc_kind(kind).word));
   return row;
 }
 
@@ -112,7 +113,7 @@ bool McCall::is_disabled(const rows::IamRow& row) const {
 
 Task<Status> McCall::set_status(std::string id, std::string status) {
   if (!has_word("enabled disabled", status))
-    co_return mc_invalid("The status is enabled or disabled.");
+    co_return mc_invalid("The status must be enabled or disabled.");
   co_return co_await accounts.set_disabled(id, status == "disabled", call.soon());
 }
 

@@ -97,7 +97,7 @@ Task<Result<std::vector<std::string>>> link_policies(McCall& mc, IamRef holder,
 
 McReply change_attachments(McCall& mc, bool attach) {
   const std::string user = json_text(mc.body, "user"), group = json_text(mc.body, "group");
-  if (user.empty() == group.empty()) co_return mc_invalid("Name either a user or a group.");
+  if (user.empty() == group.empty()) co_return mc_invalid("Specify either a user or a group.");
   CO_TRY(IamRef holder,
          user.empty() ? mc.get(IamKind::kGroup, group) : mc.get(IamKind::kUser, user));
   std::vector<std::string> names = foreign_texts(foreign_field(mc.body, "policies"));
@@ -119,20 +119,21 @@ Result<std::string> read_mc_policy(const McJson& given, std::string_view account
     return mc_error(ErrorCode::kInvalid, "XMinioMalformedIAMPolicy", std::move(why));
   };
   const McJson& statements = foreign_field(given, "Statement");
-  if (!statements.is_array()) return malformed("A policy is JSON with a list called Statement.");
+  if (!statements.is_array())
+    return malformed("A policy must be a JSON document with a Statement list.");
   for (const McJson& statement : statements)
     if (!has_word("Allow Deny", json_text(statement, "Effect")))
-      return malformed("The Effect of each statement is Allow or Deny.");
+      return malformed("The Effect of each statement must be Allow or Deny.");
   CarriedPolicy carried = carry_minio_policy(given.dump(), account);
   if (carried.administers_minio && name != kConsoleAdmin)
-    carried.remarks.insert("of its admin: and kms: actions only admin:ServerInfo counts");
+    carried.remarks.insert("admin: and kms: actions other than admin:ServerInfo are ignored");
   if (carried.document != kDenyAllOfS3 && std::ranges::any_of(statements, limits_administration)) {
     carried.document = with_cluster_actions(carried.document, "Deny");
-    carried.remarks.insert("its Deny of admin: actions holds for all covey: actions");
+    carried.remarks.insert("its Deny of admin: actions applies to all covey: actions");
   }
   const std::string remarks = joined({carried.remarks.begin(), carried.remarks.end()}, "; ");
   if (carried.document.empty() || carried.document == kDenyAllOfS3)
-    return malformed("Nothing in this policy would count in Covey. " + remarks);
+    return malformed("This policy would have no effect in Covey. " + remarks);
   // The client has no place to show it.
   if (!remarks.empty()) log_warn("policy {}: {}", foreign_name(name), remarks);
   return std::move(carried.document);
@@ -145,7 +146,8 @@ McReply mc_add_policy(McCall& mc) {
 
 McReply mc_remove_policy(McCall& mc) {
   const std::string name = mc.param("name");
-  if (!built_in_policy(name).is_null()) co_return mc_invalid("A built-in policy stays.");
+  if (!built_in_policy(name).is_null())
+    co_return mc_invalid("Built-in policies cannot be removed.");
   CO_TRY(const IamRef policy, mc.get(IamKind::kPolicy, name));
   CO_TRY_STATUS(co_await mc.remove(IamKind::kPolicy, policy, "XMinioIAMPolicyInUse"));
   co_return McJson();

@@ -118,8 +118,8 @@ class McAdmin final : public MinioAdminApi {
     if (!decide_service(asker, "covey:GetStatus", "*").allowed() &&
         !(asker.who.terms && decide_service(asker, "admin:ServerInfo", "*").allowed()))
       co_return s3_error(S3Code::kAccessDenied,
-                         "This key needs a policy that allows covey:GetStatus. On one of the "
-                         "cluster's boxes, as root, `covey status` does it without a key.");
+                         "This key needs a policy that allows covey:GetStatus. Alternatively, run "
+                         "`covey status` as root on any node.");
     co_return mc_response(200, info_());
   }
 
@@ -148,16 +148,18 @@ class McAdmin final : public MinioAdminApi {
     const GatewaySettings& settings = call.gateway.settings();
     const char* action = call.only_reads() ? "covey:ListUsers" : "covey:ManageUsers";
     if (call.who.identity.anonymous || call.who.identity.session)
-      co_return s3_error(S3Code::kAccessDenied, "Sign with an access key that is not temporary.");
+      co_return s3_error(S3Code::kAccessDenied,
+                         "This operation does not accept temporary credentials. Sign the request "
+                         "with an access key.");
     if (!decide_service(*call.asker, action, "*").allowed())
-      co_return s3_error(
-          S3Code::kAccessDenied,
-          fmt::format("This key needs a policy that allows {}. On one of the cluster's "
-                      "boxes, `covey user policy put USER covey-admin` gives one.",
-                      action));
+      co_return s3_error(S3Code::kAccessDenied,
+                         fmt::format("This key needs a policy that allows {}. To grant it, run "
+                                     "`covey user policy put USER covey-admin` on any node.",
+                                     action));
     if (settings.level && settings.level() < kImportLevel)
-      co_return s3_error(S3Code::kNotImplemented,
-                         "Some nodes run an older release. Upgrade them, then wait ten minutes.");
+      co_return s3_error(
+          S3Code::kNotImplemented,
+          "Some nodes are running an older release. Upgrade them, then wait 10 minutes.");
     co_return Status();
   }
 
@@ -176,7 +178,8 @@ class McAdmin final : public MinioAdminApi {
           return decrypt_minio_message(secret, body);
         };
         CO_TRY(const std::optional<std::string> plain, co_await crypt(call, std::move(work)));
-        if (!plain) co_return mc_invalid("The body is not encrypted with the sender's secret key.");
+        if (!plain)
+          co_return mc_invalid("The request body is not encrypted with the caller's secret key.");
         body = *plain;
       }
       mc.body = parse_foreign(body);

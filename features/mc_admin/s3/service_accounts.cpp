@@ -58,15 +58,17 @@ Status take_terms(const McCall& mc, bool update, AccessKey& key) {
     return mc_invalid(good.error().message);
   take_text("name", terms.label), take_text("description", terms.description);
   if (terms.label.size() > kLabelBytesMax || terms.description.size() > kKeyDescriptionBytesMax)
-    return mc_invalid("A name has at most 32 bytes, and a description 256.");
+    return mc_invalid(
+        "The name must not exceed 32 bytes, and the description must not exceed 256 bytes.");
   std::string status = terms.disabled ? "off" : "on";
   take_text("status", status);
-  if (!has_word("on off enabled disabled", status)) return mc_invalid("The status is on or off.");
+  if (!has_word("on off enabled disabled", status))
+    return mc_invalid("The status must be on or off.");
   terms.disabled = has_word("off disabled", status);
   if (!field("expiration").is_null()) {
     const std::optional<WallTime> ends = minio_expiry(field("expiration"));
     if (!ends || (ends->ms != 0 && ends->ms <= mc.call.wall_now().ms))
-      return mc_invalid("The expiry must be a date in the future.");
+      return mc_invalid("The expiration time must be in the future.");
     terms.ends = *ends;
   }
   if (const McJson& policy = field("policy"); !policy.is_null()) {
@@ -110,7 +112,7 @@ McReply mc_add_service_account(McCall& mc) {
   if (mc.accounts.users().find(key.access_key) || !is_service_account(key) ||
       mc.find(IamKind::kUser, key.access_key))
     co_return mc_error(ErrorCode::kInvalid, "XMinioIAMServiceAccountNotAllowed",
-                       "This access key is taken. Choose another one.");
+                       "This access key is already in use. Choose a different one.");
   CO_TRY_STATUS(co_await mc.accounts.create_key(key, mc.call.soon()));
   McJson answer;
   McJson& made = answer["credentials"];

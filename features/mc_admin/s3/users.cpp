@@ -16,7 +16,9 @@ McJson mc_user(const McCall& mc, const rows::IamRow& user) {
 // The sender must not lock itself out.
 Result<IamRef> other_user(const McCall& mc) {
   TRY(IamRef user, mc.get(IamKind::kUser, mc.param("accessKey")));
-  if (user->id() == mc.call.user()) return mc_invalid("Use the key of another administrator.");
+  if (user->id() == mc.call.user())
+    return mc_invalid(
+        "You cannot disable or remove your own user. Use the key of another administrator.");
   return user;
 }
 
@@ -65,7 +67,8 @@ McReply mc_set_user_status(McCall& mc) {
   CO_TRY(const IamRef user, other_user(mc));
   const std::string status = mc.param("status");
   if (status == "enabled" && !mc.accounts.users().find(user->name()))
-    co_return mc_invalid("The user has no secret here. `mc admin user add` sets one.");
+    co_return mc_invalid(
+        "The user has no secret key in this cluster. Set one with `mc admin user add`.");
   CO_TRY_STATUS(co_await mc.set_status(user->id(), status));
   co_return McJson();
 }

@@ -65,7 +65,8 @@ class UserSyncPlanner {
       if (auto subject = subject_of(key, row.value))
         brought_.emplace(key, std::move(*subject));
       else
-        plan_.clashes.insert("a row of " + key.first + " is not known there: upgrade that cluster");
+        plan_.clashes.insert("the target does not support a record in table " + key.first +
+                             "; upgrade the target cluster");
     }
     for (const auto* subjects : {&brought_, &here_})
       for (const auto& [key, subject] : *subjects)
@@ -92,22 +93,27 @@ class UserSyncPlanner {
       const bool differs = is_own(key) && !is_equal(key);
       if (is_own_id(subject.id)) {
         if (!is_equal(key))
-          leave_out(subject.id, "its id is in use there, so changes do not go. Delete it there");
+          leave_out(subject.id,
+                    "its ID is already in use on the target, so changes are not replicated; delete "
+                    "it there");
       } else if (subject.is_user() && !primary_ids_.contains(subject.id) &&
                  own_names_.contains(lower(subject.name))) {
-        leave_out(subject.id, "another user there has this name. Delete one of the two");
+        leave_out(subject.id, "a different user on the target has this name; delete one of them");
       } else if (differs && subject.kind == RowSubject::Kind::kKey) {
-        plan_.clashes.insert(fmt::format("access key {} of {}: it is in use there. Delete it there",
-                                         key.second, title(subject.id)));
+        plan_.clashes.insert(
+            fmt::format("access key {} of {}: it is already in use on the target; delete it there",
+                        key.second, title(subject.id)));
       } else if (differs && subject.kind == RowSubject::Kind::kShared) {
         plan_.clashes.insert(title_of(key, subject) +
-                             ": another one there has this name. Delete one of the two");
+                             ": the name is already in use on the target; delete one of them");
       } else if (differs && subject.defines()) {
-        leave_out(subject.id, "another one there has this name. Delete one of the two");
+        leave_out(subject.id, "the name is already in use on the target; delete one of them");
       } else if (differs && key.first == kSyncedQuotas) {
-        plan_.clashes.insert(title(subject.id) + ": it has another quota there. Remove that one");
+        plan_.clashes.insert(title(subject.id) +
+                             ": it has a different quota on the target; remove that quota");
       } else if (differs) {
-        leave_out(subject.id, "it has another policy of the same name there. Delete that one");
+        leave_out(subject.id,
+                  "it has a different policy of the same name on the target; delete that policy");
       }
     }
   }
@@ -118,7 +124,7 @@ class UserSyncPlanner {
       if (needed == brought_.end()) continue;
       const auto& [needed_key, other] = *needed;
       if (left_out_.contains(other.id) || (is_own(needed_key) && !is_equal(needed_key)))
-        leave_out(subject.id, "it waits for " + title_of(needed_key, other));
+        leave_out(subject.id, "it depends on the conflicting " + title_of(needed_key, other));
     }
   }
 
@@ -150,7 +156,9 @@ class UserSyncPlanner {
       // A user without policies may do more than one with them.
       const bool orphan = lasting_ids_.contains(subject.id) && !taken_ids_.contains(subject.id);
       if (orphan && subject.kind == RowSubject::Kind::kRight) {
-        leave_out(subject.id, "it has a key that was made there, so it stays. Delete that key");
+        leave_out(subject.id,
+                  "it was not deleted because it has a key that was created on the target; delete "
+                  "that key");
         continue;
       }
       plan_.steps[lets_in(subject) ? kLockOut : kRemoveRights].push_back({key, std::nullopt});

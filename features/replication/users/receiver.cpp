@@ -6,6 +6,7 @@
 
 #include "base/async/scope.h"
 #include "base/async/together.h"
+#include "base/core/human.h"
 #include "features/replication/core/rules.h"
 #include "features/replication/users/buckets.h"
 #include "features/replication/users/plan.h"
@@ -35,20 +36,20 @@ Status check_user_sync_call(const rows::UserSyncCall& call) {
                              (row.origin().empty() || is_cluster_name(row.origin()));
                     });
   if (good) return {};
-  return fail(ErrorCode::kInvalid, "the request about users is malformed: upgrade both clusters");
+  return fail(ErrorCode::kInvalid, "malformed user replication request; upgrade both clusters");
 }
 
 Status check_direction(const UserSyncDeps& deps, const std::string& primary) {
   if (primary == cluster_name_of(*deps.topology.layout()))
     return fail(ErrorCode::kInvalid,
-                "a cluster cannot be its own home: switch --users off for this link");
+                "a cluster cannot replicate users to itself; turn off --users for this link");
   for (const LinkRef& link : deps.links.list())
     if (link->users() &&
         deps.tables.get(kPrimariesTable, "to/" + link->name()) == led_cluster(*link, primary))
       return fail(ErrorCode::kInvalid,
-                  "two clusters cannot be each other's home: switch --users off for this link, or "
-                  "for the link " +
-                      link->name() + " of the other cluster");
+                  "two clusters cannot replicate users to each other; turn off --users for this "
+                  "link or for link " +
+                      link->name() + " on the other cluster");
   return {};
 }
 
@@ -83,8 +84,8 @@ class Following {
     });
     if (too_new)
       co_return fail(ErrorCode::kNotImplemented,
-                     "Some nodes there do not know keys that came from MinIO, or that have "
-                     "limits: upgrade them.");
+                     "Some nodes of the target do not support restricted keys or keys imported "
+                     "from MinIO. Upgrade them.");
     CO_TRY_STATUS(
         co_await deps_.tables.put(kPrimariesTable, "turn/" + primary_, turn_, deps_.soon()));
     marks_ = read_primary_marks(deps_.tables);
@@ -103,8 +104,9 @@ class Following {
 
   std::string changed() const {
     if (of_users_ + of_buckets_ == 0) return {};
-    return fmt::format("the home {} changed {} rows of users and policies, and {} of buckets",
-                       primary_, of_users_, of_buckets_);
+    return fmt::format("primary cluster {} changed {} and {}", primary_,
+                       human_count(of_users_, "account record"),
+                       human_count(of_buckets_, "bucket setting"));
   }
 
  private:
@@ -173,26 +175,28 @@ class Following {
   std::string objection(const BucketState& bucket, const BucketPart& part,
                         const std::string& value) const {
     if (part.kind == BucketPart::Kind::kUnknown)
-      return "a setting is not known there: upgrade that cluster";
+      return "the target does not support one of its settings; upgrade the target cluster";
     if (part.kind == BucketPart::Kind::kOwner) return objection_to_owner(bucket, value);
     if (part.kind != BucketPart::Kind::kSetting) return {};
     if (part.name == "object-lock" && !bucket.lock.enabled)
-      return "it has no object lock there, so its default retention does not go";
+      return "object lock is disabled on the target, so its default retention is not replicated";
     if (part.name != "encryption") return {};
     const std::string key(key_name_of(parse_encryption(value).key_name));
     auto usable = [&key](const auto& one) { return one.name == key && !one.disabled; };
     if (key.empty() || std::ranges::any_of(deps_.encryption.list(), usable)) return {};
-    return "its key for encryption is missing there. Make it there: covey kms create " + key;
+    return "its encryption key is missing on the target; create it there with: covey kms create " +
+           key;
   }
 
   std::string objection_to_owner(const BucketState& bucket, const std::string& owner) const {
-    if (!plan_.users.contains(owner)) return "its owner is missing there, so it keeps another one";
+    if (!plan_.users.contains(owner))
+      return "its owner is missing on the target, so it keeps its current owner there";
     const rows::LinkRules rules = link_rules(bucket);
     for (const auto& rule : rules.rules())
       if (const LinkRef link = deps_.links.find(rule.link()); link && !may_link(*link, owner))
         return fmt::format(
-            "its owner may not use the link {0} there. Allow it there: covey link set {0} --owner "
-            "{1}",
+            "its owner may not use link {0} on the target; allow it there with: covey link set {0} "
+            "--owner {1}",
             link->name(), owner);
     return {};
   }
@@ -234,10 +238,10 @@ class Following {
   Task<Status> follow_bucket(BucketRef bucket, const SyncedRows& brought) {
     // A policy from the primary may shut the link out. The primary must be able to take that back.
     if (!request_.may_replicate(*bucket) && !is_from_primary(linked_row_of(bucket->name))) {
-      plan_.clashes.insert(fmt::format(
-          "bucket {0}: the link's key may not write to it. Allow it there: covey link accept NAME "
-          "--bucket {0}",
-          bucket->name));
+      plan_.clashes.insert(
+          fmt::format("bucket {0}: the link's key may not write to it; allow it on the target "
+                      "with: covey link accept NAME --bucket {0}",
+                      bucket->name));
       co_return Status();
     }
     std::vector<UserSyncWrite> writes;
@@ -271,9 +275,10 @@ class Following {
     for (const auto& [name, brought] : buckets_) {
       const auto found = std::ranges::lower_bound(all, name, {}, &BucketState::name);
       if (found == all.end() || (*found)->name != name) {
-        plan_.clashes.insert(fmt::format(
-            "bucket {0}: it is missing there. Make it there: covey link accept NAME --bucket {0}",
-            name));
+        plan_.clashes.insert(
+            fmt::format("bucket {0}: it is missing on the target; create it there with: covey link "
+                        "accept NAME --bucket {0}",
+                        name));
         continue;
       }
       CO_TRY_STATUS(co_await follow_bucket(*found, brought));
@@ -302,8 +307,8 @@ Task<Result<UserSyncDoor::Answer>> UserSyncReceiver::serve(Request request) {
   if (auto opened = sealer.open(request.sealed, kUserSyncCallName);
       !opened || !call.ParseFromString(opened->plain))
     co_return fail(ErrorCode::kInvalid,
-                   "the request is not sealed by the key that signed it. Only a Covey cluster can "
-                   "send it: covey link set NAME --users");
+                   "the request is not encrypted with the key that signed it; only a Covey cluster "
+                   "can send it (covey link set NAME --users)");
   CO_TRY_STATUS(check_user_sync_call(call));
   CO_TRY_STATUS(co_await deps_.tables.confirm(deps_.soon()));
   CO_TRY_STATUS(check_direction(deps_, call.primary()));

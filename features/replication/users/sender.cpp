@@ -115,7 +115,7 @@ class UserSyncSender::Line {
     }
     std::string error = answer ? clashes_text(*answer) : answer.error().message;
     if (error != error_ && !error.empty() && !sender_.interrupted_)
-      log_warn("link {}: users and settings do not all arrive: {}", link_->name(), error);
+      log_warn("link {}: some users or settings were not replicated: {}", link_->name(), error);
     if (error_.empty() || failing_ != !answer) retries_ = 0;
     failing_ = !answer;
     error_ = std::move(error);
@@ -148,7 +148,7 @@ class UserSyncSender::Line {
     // The other side would take such a key for a deleted one.
     if (deps_.users.list().size() != deps_.tables.list(kSyncedKeys).size())
       return fail(ErrorCode::kCorrupt,
-                  "some access keys cannot be read here. The node's log names them");
+                  "some access keys cannot be decrypted on this cluster; see the node's log");
     const PrimaryMarks marks = read_primary_marks(deps_.tables);
     SyncedRows all = read_user_rows(deps_.tables, deps_.users, marks);
     all.merge(linked_bucket_rows(buckets, link_->name(), marks));
@@ -167,7 +167,8 @@ class UserSyncSender::Line {
 
   Task<Result<rows::UserSyncAnswer>> exchange(rows::UserSyncCall call) {
     if (link_->secret_key().empty())
-      co_return fail(ErrorCode::kInvalid, "it has no secret key: covey link set --key");
+      co_return fail(ErrorCode::kInvalid,
+                     "the link has no secret key; set one with: covey link set --key");
     Rng& rng = deps_.runtime.rng;
     call.set_primary(cluster_name_of(*deps_.topology.layout()));
     call.set_nonce(fmt::format("{:016x}{:016x}", rng.next(), rng.next()));
@@ -178,8 +179,8 @@ class UserSyncSender::Line {
     request.body = Blob::own(sealer.seal(call.SerializeAsString(), kUserSyncCallName));
     if (request.body.size() > kUserSyncBytesMax)
       co_return fail(ErrorCode::kTooLarge,
-                     fmt::format("users, policies and settings take {} MiB, and a link carries {}. "
-                                 "Put policies that repeat into groups",
+                     fmt::format("users, policies and settings take {} MiB, but a link can carry "
+                                 "only {} MiB; move repeated policies into groups",
                                  (request.body.size() >> 20) + 1, kUserSyncBytesMax >> 20));
     auto reply = co_await client_.call(std::move(request));
     if (!reply) co_return with_advice(std::move(reply).error());
@@ -187,7 +188,7 @@ class UserSyncSender::Line {
     const auto opened = sealer.open(reply->body, kUserSyncAnswerName + call.nonce());
     if (!opened || !answer.ParseFromString(opened->plain))
       co_return fail(ErrorCode::kInvalid,
-                     "the answer is not from a Covey cluster that has the link's key. Check the "
+                     "the response is not from a Covey cluster that has the link's key; check the "
                      "link's address");
     co_return answer;
   }
@@ -196,10 +197,11 @@ class UserSyncSender::Line {
     const S3Refusal refusal = refusal_of(error);
     if (refusal.code == "AccessDenied")
       error.message =
-          "the link's key may not bring users. Allow it there: covey link accept NAME --users";
+          "the link's key may not replicate users; allow it on the target with: covey link accept "
+          "NAME --users";
     else if (refusal.status >= 400 && refusal.status < 500 && refusal.status != 403 &&
              refusal.code != "InvalidRequest")
-      error.message += ". The other side must be a Covey cluster that knows --users";
+      error.message += ". The target must be a Covey cluster that supports --users";
     return tl::unexpected<Error>(std::move(error));
   }
 
@@ -292,9 +294,10 @@ JobProgress UserSyncSender::progress() const {
   JobProgress progress;
   progress.paused = paused && names.empty();
   if (!names.empty())
-    progress.doing = is_first_live_member(deps_.topology)
-                         ? fmt::format("brings users and settings to {}", fmt::join(names, ", "))
-                         : "another node brings users and settings";
+    progress.doing =
+        is_first_live_member(deps_.topology)
+            ? fmt::format("replicating users and settings to {}", fmt::join(names, ", "))
+            : "another node replicates users and settings";
   return progress;
 }
 
