@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <cstdio>
 
+#include "admin/core.h"
 #include "base/async/backoff.h"
 #include "base/core/log.h"
 #include "peer/identity/private_file.h"

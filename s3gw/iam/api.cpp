@@ -159,11 +159,10 @@ S3Code service_code(S3Code code) {
   }
 }
 
-// A disconnected site can still take access away.
+// A disconnected site can still revoke keys. Removing a policy may grant access, so it waits for a
+// majority.
 bool may_revoke(std::string_view action) {
-  return has_word("DeleteAccessKey UpdateAccessKey RemoveUserFromGroup", action) ||
-         action.starts_with("Detach") ||
-         has_word("DeleteUserPolicy DeleteGroupPolicy DeleteRolePolicy", action);
+  return action == "DeleteAccessKey" || action == "UpdateAccessKey";
 }
 
 // Gives an error of Accounts the code that IAM has for it.
@@ -301,7 +300,7 @@ Task<Result<HttpResponse>> IamApi::serve(Call& call) {
   // An outdated node cannot tell that something does not exist.
   if (!done && !current) co_return tl::unexpected(current.error());
   if (!done)
-    co_return tl::unexpected(&service == &kIam ? in_iam_terms(done.error()) : done.error());
+    co_return tl::unexpected<Error>(&service == &kIam ? in_iam_terms(done.error()) : done.error());
   const std::string result = inner.xml.take(), name(action->name);
   XmlWriter xml;
   xml.raw("<" + name + "Response xmlns=\"" + std::string(service.xml_namespace) + "\">");

@@ -429,7 +429,7 @@ Task<Status> ControlStore::store() {
   auto is_stored = [this] {
     return unstored_.empty() && stored_floor_ms_ == floor_ms_ && erased_.empty();
   };
-  while (!is_stored()) {
+  for (size_t bytes_max = kPageBytesMax; !is_stored();) {
     WriteBatch batch;
     batch.use_reserve();  // few and small, and keys must be taken back on a full disk, too
     const int64_t floor_before = stored_floor_ms_;
@@ -439,7 +439,7 @@ Task<Status> ControlStore::store() {
       batch.put(node_row_key(kControlFloorRow), std::move(floor));
     }
     std::set<RowKey> taken, &waiting = unstored_.empty() ? erased_ : unstored_;
-    for (size_t bytes = 0; !waiting.empty() && bytes < kPageBytesMax;) {
+    for (size_t bytes = 0; !waiting.empty() && bytes < bytes_max;) {
       const RowKey& key = *taken.insert(waiting.extract(waiting.begin())).position;
       std::string name = kv_key(key.first, key.second);
       const auto row = rows_.find(key);
@@ -450,8 +450,10 @@ Task<Status> ControlStore::store() {
     const bool last = is_stored();
     // Kv refuses before it suspends, so no other call finds these rows missing from `waiting`.
     Status written = co_await kv_.write(std::move(batch));
+    const bool splits = written.is(ErrorCode::kTooLarge) && taken.size() > 1;
     if (!written) waiting.merge(taken), stored_floor_ms_ = floor_before;
-    if (!written || last) co_return written;
+    if (splits) bytes_max /= 2;
+    if (!splits && (!written || last)) co_return written;
   }
   co_return co_await kv_.durable(kv_.visible_version());
 }

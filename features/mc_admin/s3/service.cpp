@@ -52,10 +52,9 @@ constexpr McOperation kMcOperations[] = {
     {"GET", "list-access-keys-bulk", mc_list_access_keys, kMcAnswer},
 };
 
-// A disconnected site can still take access away.
+// A disconnected site can still disable users and revoke service accounts.
 constexpr std::string_view kMcRevocations =
-    "set-user-status set-group-status update-service-account delete-service-account "
-    "idp/builtin/policy/detach";
+    "set-user-status set-group-status update-service-account delete-service-account";
 
 std::string mc_text(const McJson& json) {
   return json.is_null() ? "" : json.dump(-1, ' ', false, McJson::error_handler_t::replace);

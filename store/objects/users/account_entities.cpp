@@ -112,12 +112,11 @@ Task<Status> Accounts::rename_user(rows::IamRow row, TimePoint deadline) {
   const ControlGuard guard = name_guard(row, NameClash::kIgnoringCase);
   CO_TRY_STATUS(
       co_await tables_.replace_if(write, tables_.get(write.table, write.key), guard, deadline));
-  const Duration allowed = deadline - clock_.now();
   for (const AccessKey& listed : keys_of(row.id())) {
     std::optional<AccessKey> key = users_->find(listed.access_key);
     if (!key) continue;  // deleted during this loop
     key->display_name = row.name();
-    CO_TRY_STATUS(co_await change_key(std::move(*key), clock_.after(allowed)));
+    CO_TRY_STATUS(co_await change_key(std::move(*key), extended(deadline)));
   }
   co_return Status();
 }
@@ -137,7 +136,7 @@ Task<Status> Accounts::rename_group(rows::IamRow row, std::string old_name, Time
     }
     return writes;
   };
-  co_return co_await revoke(wanted, deadline);
+  co_return co_await revoke(wanted, extended(deadline));
 }
 
 // The IDs of a group's members, or of those who have a managed policy.

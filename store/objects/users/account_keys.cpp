@@ -1,6 +1,4 @@
 // The rules for access keys. A service account is a further key of its user.
-#include <sodium.h>
-
 #include <algorithm>
 
 #include "proto/protocol.h"
@@ -15,9 +13,9 @@ constexpr size_t kUserIdBytesMax = 128;
 constexpr const char* kGrantPolicy = "key";
 
 // The random part tells a recreated key from its predecessor even if a clock repeats itself.
-uint64_t next_secret_version(uint64_t last, WallTime now) {
-  constexpr uint32_t kPerMs = 1'000'000;
-  return std::max(last + 1, static_cast<uint64_t>(now.ms) * kPerMs) + randombytes_uniform(kPerMs);
+uint64_t next_secret_version(uint64_t last, WallTime now, Rng& rng) {
+  constexpr uint64_t kPerMs = 1'000'000;
+  return std::max(last + 1, static_cast<uint64_t>(now.ms) * kPerMs) + rng.below(kPerMs);
 }
 
 ControlWrite disabling_row(const AccessKey& key) {
@@ -67,18 +65,19 @@ Task<Status> Accounts::copy_key(AccessKey key, TimePoint deadline) {
   const bool is_same = old && old->created == key.created;
   key.secret_version = old ? old->secret_version : 0;
   if (tables_.has_level(kAccountsLevel) && (!is_same || old->secret_key != key.secret_key))
-    key.secret_version = next_secret_version(key.secret_version, clock_.wall_now());
+    key.secret_version = next_secret_version(key.secret_version, clock_.wall_now(), rng_);
   const bool is_disabled = terms_of(key).disabled;
   const ControlWrite disabling = disabling_row(key);
   const bool enables = !is_disabled && tables_.get(disabling.table, disabling.key);
   if (is_disabled && is_same && !terms_of(*old).disabled && tables_.has_level(kAccountsLevel)) {
     CO_TRY_STATUS(co_await revoke_row(disabling, deadline));
+    deadline = extended(deadline);
   }
   CO_TRY_STATUS(co_await tables_.replace(kKeyTable, key.access_key, stored, users_->sealed_row(key),
                                          deadline));
   if (!enables) co_return Status();
   co_return co_await tables_.replace(disabling.table, disabling.key, disabling.value, std::nullopt,
-                                     deadline);
+                                     extended(deadline));
 }
 
 Task<Status> Accounts::create_key(AccessKey key, TimePoint deadline) {
@@ -94,6 +93,7 @@ Task<Status> Accounts::create_key(AccessKey key, TimePoint deadline) {
   // Older nodes do not know secret versions, and would accept the sessions of the deleted key.
   if (!tables_.has_level(kAccountsLevel) && tables_.has_tombstone(kKeyTable, key.access_key)) {
     CO_TRY_STATUS(co_await end_sessions(key.user_id, deadline));
+    deadline = extended(deadline);
   }
   const Status taken =
       fail(ErrorCode::kAlreadyExists, "access key " + key.access_key + " already exists");
@@ -104,7 +104,8 @@ Task<Status> Accounts::create_key(AccessKey key, TimePoint deadline) {
   CO_TRY_STATUS(co_await check_parents(parents, written, deadline));
   // A key's policy only restricts, and a new user has no permissions in the buckets of others.
   if (!is_new_user || terms.policy.empty()) co_return Status();
-  const Status granted = co_await put_policy(key.user_id, kGrantPolicy, terms.policy, deadline);
+  const Status granted =
+      co_await put_policy(key.user_id, kGrantPolicy, terms.policy, extended(deadline));
   if (granted) co_return granted;
   co_return fail(granted.code(), granted.error().message +
                                      "; delete the incomplete key with: covey key delete " +
@@ -120,6 +121,7 @@ Task<Status> Accounts::change_key(AccessKey key, TimePoint deadline) {
     CO_TRY_STATUS(check_key(key));
     const std::optional<std::string> stored = tables_.get(kKeyTable, key.access_key);
     CO_TRY_STATUS(co_await end_sessions(key.user_id, deadline));
+    deadline = extended(deadline);
     if (tables_.get(kKeyTable, key.access_key) != stored) co_return concurrent_change();
   }
   co_return co_await copy_key(std::move(key), deadline);
@@ -156,7 +158,8 @@ Task<Status> Accounts::delete_key(std::string access_key, TimePoint deadline) {
   if (!key || users_->display_name(key->user_id) ||
       policies_->document(key->user_id, kGrantPolicy) != terms_of(*key).policy)
     co_return Status();
-  co_return co_await tables_.remove(kPolicyTable, policy_row(key->user_id, kGrantPolicy), deadline);
+  co_return co_await tables_.remove(kPolicyTable, policy_row(key->user_id, kGrantPolicy),
+                                    extended(deadline));
 }
 
 }  // namespace covey

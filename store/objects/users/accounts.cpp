@@ -8,9 +8,7 @@ namespace covey {
 namespace {
 
 constexpr int kRevocationWritesMax = 4;
-// A write may wait until its deadline for a silent node, and the comparison after it needs time
-// too.
-constexpr Duration kRecheckTimeout = std::chrono::seconds(4);
+constexpr Duration kNextStepTimeout = std::chrono::seconds(4);
 
 }  // namespace
 
@@ -31,6 +29,10 @@ void Accounts::use_secrets(const std::vector<std::string>& secrets) {
   for (SealedTable* table : sealed_) table->use_secrets(secrets);
 }
 
+TimePoint Accounts::extended(TimePoint deadline) const {
+  return std::max(deadline, clock_.after(kNextStepTimeout));
+}
+
 // The first write needs no other node, so it may be based on outdated rows and a slow clock. It is
 // repeated if a comparison with a majority shows that it lost, or that it missed a row.
 Task<Status> Accounts::revoke(std::function<std::vector<ControlWrite>()> wanted,
@@ -46,7 +48,7 @@ Task<Status> Accounts::revoke(std::function<std::vector<ControlWrite>()> wanted,
     if (written == kRevocationWritesMax) co_return concurrent_change();
     CO_TRY_STATUS(co_await tables_.write_all(writes, deadline));
     if (!tables_.has_level(kAccountsLevel)) co_await await_old_changes(std::move(writes), deadline);
-    deadline = std::max(deadline, clock_.after(kRecheckTimeout));
+    deadline = extended(deadline);
     CO_TRY_STATUS(co_await tables_.confirm(deadline));
   }
 }
@@ -75,7 +77,7 @@ Task<Status> Accounts::check_parents(std::vector<std::string> parents, ControlWr
                                      TimePoint deadline) {
   std::erase(parents, "");
   if (parents.empty()) co_return Status();
-  deadline = std::max(deadline, clock_.after(kRecheckTimeout));
+  deadline = extended(deadline);
   CO_TRY_STATUS(co_await tables_.confirm(deadline));
   for (const std::string& parent : parents) {
     if (tables_.get(kIamTable, parent)) continue;

@@ -40,7 +40,7 @@ class Accounts {
  public:
   // Everything handed in outlives it. Registers its handler with the peers.
   Accounts(Runtime runtime, Scope& scope, Kv& kv, Peers& peers, const Topology& topology)
-      : clock_(runtime.clock), tables_(runtime, scope, kv, peers, topology) {}
+      : clock_(runtime.clock), rng_(runtime.rng), tables_(runtime, scope, kv, peers, topology) {}
 
   // `secrets`: the cluster's, the one in use first. Errors: kCorrupt, kIo.
   Status open(const std::vector<std::string>& secrets);
@@ -120,6 +120,9 @@ class Accounts {
                         TimePoint deadline);
 
  private:
+  // The deadline of a further step. The last one may have used all the time waiting for a silent
+  // node.
+  TimePoint extended(TimePoint deadline) const;
   // `wanted` returns the rows as they must be, and is called again once this node is up to date.
   Task<Status> revoke(std::function<std::vector<ControlWrite>()> wanted, TimePoint deadline);
   Task<Status> revoke_row(ControlWrite write, TimePoint deadline);
@@ -139,6 +142,7 @@ class Accounts {
   std::vector<ControlWrite> belongings_of(const std::string& id) const;
 
   Clock& clock_;
+  Rng& rng_;
   ControlStore tables_;
   std::unique_ptr<KeyUsers> users_;
   std::unique_ptr<SessionKeys> session_keys_;
