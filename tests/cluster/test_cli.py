@@ -180,16 +180,16 @@ def test_keys(cluster):
     user = parsed(cluster.covey(1, "key", "show", access, "--json"))["user_id"]
     second = make_key(cluster, "by hand", "--user-id", user)
     assert second["access_key"] != access and second["user_id"] == user
-    expect(cluster.covey(1, "key", "create", "--name", "x", "--user", user[:16]), USAGE, "no user is called")
-    expect(cluster.covey(1, "key", "create", "--name", "x", "--new-user-id", user), REFUSED, "a user with that id exists")
+    expect(cluster.covey(1, "key", "create", "--name", "x", "--user", user[:16]), USAGE, "there is no user named")
+    expect(cluster.covey(1, "key", "create", "--name", "x", "--new-user-id", user), REFUSED, "a user with this ID already exists")
     expect(cluster.covey(1, "key", "list"), DONE, user)
     client_of(cluster, second, 3).put_object(Bucket="by-hand", Key="k", Body=b"v")
     expect(cluster.covey(3, "key", "delete", access), DONE, access)
     for k in cluster.nodes:
         wait_until("the deleted key is refused", lambda k=k: refused_key(cluster, key, k))
     client_of(cluster, second).head_object(Bucket="by-hand", Key="k")
-    expect(cluster.covey(1, "key", "delete", access), USAGE, "there is no key")
-    expect(cluster.covey(1, "key", "show", "CVNONE"), USAGE, "there is no key")
+    expect(cluster.covey(1, "key", "delete", access), USAGE, "does not exist")
+    expect(cluster.covey(1, "key", "show", "CVNONE"), USAGE, "does not exist")
     expect(cluster.covey(1, "key", "show", "a/b"), USAGE, "not a valid name")
     assert access not in cluster.covey(2, "key", "list").stdout
 

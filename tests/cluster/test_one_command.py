@@ -201,7 +201,7 @@ def test_as_minio(node, tmp_path):
     (tmp_path / "server").symlink_to(BINARY)
     Path(node.folder, "made-by-mkdir").mkdir(parents=True)
     node.start("--quiet", command=(tmp_path / "server",), env={"MINIO_DOMAIN": "minio.test", "MINIO_KMS_SECRET_KEY": "k:its-value"})
-    assert "ignores MINIO_KMS_SECRET_KEY" in node.said() and "its-value" not in node.said() and "everybody knows" in node.said()
+    assert "ignores MINIO_KMS_SECRET_KEY" in node.said() and "its-value" not in node.said() and "publicly known" in node.said()
     s3 = node.client("minioadmin", "minioadmin", region_name="eu-central-1")
     s3.create_bucket(Bucket="elsewhere", CreateBucketConfiguration={"LocationConstraint": "eu-central-1"})
     assert buckets(s3) == ["elsewhere", "made-by-mkdir"]

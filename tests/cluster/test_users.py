@@ -49,7 +49,7 @@ def test_who_may_create_buckets(tmp_path):
         assert sorted(user["access_keys"]) == sorted([key[0], more["access_key"]])
         assert "may create buckets" in said(node, "user", "allow", "alice", "--create-buckets")
         client.create_bucket(Bucket="second")
-        assert "no user is called alise; did you mean alice?" in said(node, "user", "allow", "alise", code=2)
+        assert "there is no user named alise; did you mean alice?" in said(node, "user", "allow", "alise", code=2)
 
 
 def test_a_bucket_gets_another_owner(tmp_path):
@@ -70,5 +70,5 @@ def test_a_bucket_gets_another_owner(tmp_path):
         assert alice.list_objects_v2(Bucket="photos")["KeyCount"] == 1  # public still
         said(node, "bucket", "allow", "photos", "--user", "alice", "--write")
         alice.put_object(Bucket="photos", Key="k", Body=b"hers")
-        assert "no user is called nobody" in said(node, "bucket", "give", "photos", "--user", "nobody", code=2)
+        assert "there is no user named nobody" in said(node, "bucket", "give", "photos", "--user", "nobody", code=2)
         assert "bucket none" in said(node, "bucket", "give", "none", "--user", "bob", code=2)

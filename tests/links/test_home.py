@@ -259,7 +259,7 @@ def test_own_users_stay_and_a_clash_is_told(home, branch):
     accepted = covey(home, "link", "accept", "some-edge", "--bucket", new_name("edge"), "--owner", "main", "--json")
     link = Link(home, branch)
     arrives(branch, free)
-    tells(home, f"user {name}: another user there has this name")
+    tells(home, f"user {name}: a different user on the target has this name")
     assert [is_known(branch, key) for key in (own, twin, accepted)] == [True, False, False]
     covey(branch, "key", "delete", own["access_key"], "--yes")
     arrives(branch, twin)
@@ -332,7 +332,7 @@ def test_two_clusters_are_not_each_others_home(home, branch):
     arrives(branch, key)
     back = covey(home, "link", "accept", new_name("from"), "--bucket", link.bucket, "--users", "--json")
     branch.add(home.endpoint(1), back, link.bucket, "--users", "--all-owners")
-    tells(branch, "two clusters cannot be each other's home")
+    tells(branch, "two clusters cannot replicate users to each other")
     assert not is_known(home, own)
     arrives(branch, new_key(home))
     home.link("remove", link.name, "--yes")  # it may still look at the empty bucket

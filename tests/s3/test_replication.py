@@ -327,13 +327,13 @@ def test_a_writer_may_not_replicate(s3, versioned):
 
 def test_only_a_statement_that_names_it_lets_a_home_in():
     def ask(keys, **how):
-        return Wire(ENDPOINTS[0], keys, REGION).request("POST", "/", [("covey-home", "")], body=b"not sealed", **how)
+        return Wire(ENDPOINTS[0], keys, REGION).request("POST", "/", [("covey-home", "")], body=b"not encrypted", **how)
 
     with user({"Action": "*"}) as (_, keys):
         assert ask(keys).status == ask(MAIN).status == 403
     name = f"l-{uuid.uuid4().hex[:12]}"
     key = json.loads(covey("link", "accept", name, "--users", "--json"))
     keys = key["access_key"], key["secret_key"]
-    assert "not sealed by the key" in ask(keys).message
+    assert "not encrypted with the key" in ask(keys).message
     assert ask(keys, payload="UNSIGNED-PAYLOAD").status == 403
     covey("key", "delete", keys[0], "--yes")

@@ -27,6 +27,7 @@ foreach folder, program : folders
   name = folder.replace('tests/unit/', '')
   test(name, program, args: only, suite: name == 'cluster/layout' ? ['unit', 'extended'] : 'unit', timeout: 300)
 endforeach
+test('many_keys', programs['unit_rows'], args: ['--no-skip', '--test-case=accounts: 150000*'], suite: ['unit', 'extended'], timeout: 1200)
 test('http_loops', programs['unit_s3gw'], args: '--source-file=*/http/*', env: ['HTTP_LOOPS=1'], suite: ['unit', 'extended'])
 
 if get_option('b_sanitize') == 'none'

@@ -26,7 +26,8 @@ struct Args {
   bool twice = false, with_links = false, with_import = false, with_erasure = false;
   bool with_sites = false, with_nat = false, with_roles = false, with_leases = false;
   bool with_restore = false, with_logs = false;
-  bool with_cold = false;  // and no look-up may block the loop
+  bool with_cold = false;      // and no look-up may block the loop
+  bool with_accounts = false;  // adds their load to every seed
   std::string fault;
 };
 
@@ -62,6 +63,8 @@ Args parse(int argc, char** argv) {
       args.with_roles = true;
     } else if (arg == "--with-restore") {
       args.with_restore = true;
+    } else if (arg == "--with-accounts") {
+      args.with_accounts = true;
     } else if (arg == "--with-logs") {
       args.with_logs = true;
     } else if (arg == "--with-leases") {
@@ -75,7 +78,7 @@ Args parse(int argc, char** argv) {
                    "usage: %s [--seeds N] [--seed FIRST] [--trace | --messages] [--log] [--twice] "
                    "[--fault NAME] [--with-links] [--with-import] [--with-forms] [--with-sites] "
                    "[--with-nat] [--with-roles] [--with-leases] [--with-cold] [--with-restore] "
-                   "[--with-logs]\n",
+                   "[--with-logs] [--with-accounts]\n",
                    argv[0]);
       std::exit(2);
     }
@@ -105,9 +108,11 @@ struct Totals {
 void run_seed(uint64_t seed, const Args& args, Totals& totals) {
   World world(seed, args.fault, args.print);
   world.forbids_blocking = args.with_cold;
+  world.with_accounts = args.with_accounts;
   bool good = world.run();
   if (args.twice) {
     World again(seed, args.fault, args.print);
+    again.with_accounts = args.with_accounts;
     (void)again.run();
     if (again.trace.hash() != world.trace.hash()) {
       std::printf("seed %llu: two runs differ\n", static_cast<Unsigned>(seed));
@@ -120,6 +125,7 @@ void run_seed(uint64_t seed, const Args& args, Totals& totals) {
   ++totals.bad;
   std::string fault = args.fault.empty() ? "" : " --fault " + args.fault;
   if (args.with_cold) fault += " --with-cold";
+  if (args.with_accounts) fault += " --with-accounts";
   std::printf("replay: tests/run sim --seed %llu%s --trace\n", static_cast<Unsigned>(seed),
               fault.c_str());
   std::fflush(stdout);

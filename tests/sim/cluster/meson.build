@@ -23,6 +23,8 @@ test('cluster_sim_stalls', cluster_sim, args: ['--fault', 'stall', '--with-cold'
 test('cluster_sim_dead_disk', cluster_sim, args: ['--fault', 'dead-disk', '--seeds', get_option('b_sanitize') == 'none' ? '10' : '2'], suite: ['sim', 'extended'], timeout: 600)
 test('cluster_sim_older_disk', cluster_sim, args: ['--fault', 'older-disk', '--seeds', get_option('b_sanitize') == 'none' ? '10' : '2'], suite: ['sim', 'extended'], timeout: 600)
 test('cluster_sim_restore', cluster_sim, args: ['--with-restore', '--seeds', get_option('b_sanitize') == 'none' ? '10' : '2'], suite: ['sim', 'extended'], timeout: 600)
+test('cluster_sim_accounts_short', cluster_sim, args: ['--with-accounts', '--seeds', get_option('b_sanitize') == 'none' ? '20' : '2'], suite: ['sim', 'extended'], timeout: 600)
+test('cluster_sim_accounts', cluster_sim, args: ['--with-accounts', '--seed', '21', '--seeds', get_option('b_sanitize') == 'none' ? '300' : '20'], suite: ['sim', 'long'], timeout: 2400)
 test('cluster_sim_cold', cluster_sim, args: ['--with-cold', '--seeds', get_option('b_sanitize') == 'none' ? '20' : '2'], suite: ['sim', 'extended'], timeout: 600)
 # Histories that once found a fault: answers of nodes that were cut off, by a definition that was wrong (41140) and too late (50277);
 # repairs that nobody needs (50987, 61473), a replacement that never ended (71121), a block kept for good where it does not belong (84304),

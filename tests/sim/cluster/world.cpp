@@ -4,6 +4,7 @@
 #include <set>
 
 #include "store/table/local_reads_setting.h"
+#include "tests/sim/cluster/accounts_load.h"
 #include "tests/sim/cluster/at_rest.h"
 #include "tests/sim/cluster/available_load.h"
 #include "tests/sim/cluster/client.h"
@@ -39,6 +40,7 @@ constexpr uint64_t kEndangeredEvery = 64 * kWatchEvery;
 // A change waits for members that are away, and starts anew when it was taken back.
 constexpr Duration kChangeWithin = 15min;
 constexpr Duration kChangeLook = 1s;
+constexpr size_t kAccountOperators = 3;
 constexpr uint64_t kSmallBacklogBytes = 2 * kKiB;
 
 void make_gateway(SimNode& node, uint64_t cache_bytes) {
@@ -266,6 +268,8 @@ bool World::form() {
     ControlTables& tables = first.storage().accounts().tables();
     (void)loop.run(switch_local_reads(tables, true, first.clock().after(10s)));  // it will spread
   }
+  if (with_accounts)
+    accounts_ = std::make_unique<AccountsLoad>(*this, SimRng(seed).split("accounts"));
   NewBucket wanted{kSimBucket, "owner", "us-east-1"};
   if (knobs.stale_reads) wanted.settings[kStaleReadsSetting] = "1";
   auto made =
@@ -313,6 +317,7 @@ void World::work(bool with_faults) {
   }
   for (size_t i = 0; available_ && i < knobs.clients; ++i) scope.spawn(available_->run());
   for (size_t i = 0; versions_ && i < knobs.clients; ++i) scope.spawn(versions_->run());
+  for (size_t i = 0; accounts_ && i < kAccountOperators; ++i) scope.spawn(accounts_->run());
   if (restore_) scope.spawn(restore_->run());
   if (links_) links_->spawn_clients(scope);
   if (import_) import_->spawn_clients(scope);
@@ -429,6 +434,7 @@ void World::look_for_endangered() {
 
 void World::watch() {
   if (++steps_ % kWatchEvery != 0) return;
+  if (accounts_) accounts_->watch();
   if (steps_ % kEndangeredEvery == 0) look_for_endangered();
   for (auto& node : nodes) {
     if (!node->serving()) continue;
@@ -478,6 +484,7 @@ void World::check_sizes() {
 void World::last_checks(ErasureLoad& erasure) {
   if (import_) import_->check();
   loop.run(look_at_everything());
+  if (good_ && accounts_) accounts_->check();
   if (good_ && restore_) restore_->check();
   if (good_ && links_) links_->check();
   if (good_) AtRest(*this).converge();
@@ -507,6 +514,7 @@ void World::last_checks(ErasureLoad& erasure) {
   if (good_ && knobs.two_dead && links_) links_->check();
   if (good_ && knobs.two_dead && import_) import_->check();
   if (good_ && knobs.lose_majority) MajorityLoss(*this).run();
+  if (good_ && accounts_) accounts_->check();
   loop.run_for(kSettle);
   AtRest(*this).check_idle();
   if (good_ && links_) links_->check_aged();

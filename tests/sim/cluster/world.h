@@ -56,6 +56,7 @@ struct Counts {
   }
 };
 
+class AccountsLoad;
 class AvailableLoad;
 class Disks;
 class EventsLoad;
@@ -118,6 +119,7 @@ class World {
   // As it was when it was made: a gateway may know no newer state, too.
   BucketRef bucket;
   bool forbids_blocking = false;  // the seed fails if counts.blocked would rise
+  bool with_accounts = false;     // accounts_load.h
   // The disks stall now, and nothing else goes wrong: no request may fail.
   bool only_stalls = false;
 
@@ -147,6 +149,7 @@ class World {
   std::unique_ptr<LinksLoad> links_;          // likewise
   std::unique_ptr<ImportLoad> import_;        // likewise
   std::unique_ptr<RestoreLoad> restore_;      // likewise
+  std::unique_ptr<AccountsLoad> accounts_;    // likewise
   bool good_ = true;
   uint64_t steps_ = 0;
   uint32_t epoch_ = 0;  // the newest that a node has adopted

@@ -135,9 +135,6 @@ struct OneKey final : Users {
   }
   std::vector<AccessKey> list() const override { return {key}; }
   Task<Status> confirm(TimePoint) override { co_return Status(); }
-  Task<Status> put(AccessKey, TimePoint) override { co_return Status(); }
-  Task<Status> remove(std::string, TimePoint) override { co_return Status(); }
-  Task<Status> change(AccessKey, TimePoint) override { co_return Status(); }
   AccessKey key;
 };
 

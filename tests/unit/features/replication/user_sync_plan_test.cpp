@@ -92,11 +92,11 @@ TEST_CASE("an own user is not replaced") {
   Follower there({key("OWN", "1", "Ann")});
   SUBCASE("by name") {
     there.follow({key("K", "2", "ann"), policy("2")});
-    EXPECT(there.tells("user ann: another user there has this name"));
+    EXPECT(there.tells("user ann: a different user on the target has this name"));
   }
   SUBCASE("by id") {
     there.follow({key("K", "1", "bob"), policy("1")});
-    EXPECT(there.tells("user bob: its id is in use"));
+    EXPECT(there.tells("user bob: its ID is already in use"));
   }
   SUBCASE("by access key") {
     there.follow({key("OWN", "2", "bob")});
@@ -137,8 +137,8 @@ TEST_CASE("who would lack a policy is left out") {
   limited.insert(limited.end(), {named("policy", "limits", "p"), attached("Limits", "g")});
   there.follow(limited);
   EXPECT(there.order == Keys{"-A", "-group staff", "-in staff 1"});
-  EXPECT(there.tells("policy limits: another one"));
-  EXPECT(there.tells("user ann: it waits for group staff"));
+  EXPECT(there.tells("policy limits: the name is already in use"));
+  EXPECT(there.tells("user ann: it depends on the conflicting group staff"));
   there.rows.erase({kSyncedIam, "policy limits"});
   there.follow(limited);
   EXPECT(there.rows.size() == limited.size());
@@ -159,7 +159,7 @@ TEST_CASE("a key that was made here keeps the policies of a deleted user") {
   EXPECT(there.order == Keys{"+1/p"});
   there.follow({});
   EXPECT(there.order == Keys{"-K"});
-  EXPECT(there.tells("user ann: it has a key that was made there"));
+  EXPECT(there.tells("user ann: it was not deleted because it has a key"));
   there.rows.erase({kSyncedKeys, "OWN"});
   there.follow({});
   EXPECT(there.order == Keys{"-1/p"});
@@ -177,5 +177,5 @@ TEST_CASE("rows that are not known are not written") {
   misnamed.first.second = "group other";
   there.follow({{{"links", "x"}, "y"}, {{kSyncedKeys, "K"}, "\xff"}, misnamed});
   EXPECT(there.order.empty());
-  EXPECT(there.tells("a row of links is not known there"));
+  EXPECT(there.tells("the target does not support a record in table links"));
 }

@@ -2,7 +2,6 @@
 #include "store/table/control_store.h"
 
 #include "store/crypt/encryption_keys.h"
-#include "store/table/control_edit.h"
 #include "tests/unit/store/sync/sync_cluster.h"
 
 using namespace covey;
@@ -91,13 +90,9 @@ struct Tables : SyncCluster {
         co_await stores[i]->replace("keys", "k", old, old.value_or("") + letter, soon(5));
     if (done) acknowledged += letter;
   }
-  Task<void> edit(size_t i, Duration delay) {
-    co_await loop.sleep(delay);
-    if (stores[i]->get("keys", "k"))
-      (void)co_await edit_row(*stores[i], "keys", "k", "edited", soon(5));
-  }
   Task<void> create(size_t i, std::string key, std::string& winners) {
-    const Status done = co_await edit_row(*stores[i], "keys", key, std::to_string(i), soon(15));
+    const Status done =
+        co_await stores[i]->replace("keys", key, std::nullopt, std::to_string(i), soon(15));
     if (done) winners += std::to_string(i);
   }
   void abandon_claim(size_t i, std::string_view key) {
@@ -362,36 +357,11 @@ TEST_CASE("the claim of a crashed node blocks changes only until it expires or i
   EXPECT(c.get(2, "k") == "b");
 }
 
-TEST_CASE("a simultaneous edit does not restore a removed row") {
-  for (int round = 0; round < 100; ++round) {
-    Tables c;
-    REQUIRE(c.put(0, "k", "v"));
-    c.net.cut(c.nodes[0]->id, c.nodes[1]->id), c.net.cut(c.nodes[1]->id, c.nodes[0]->id);
-    Scope editor;
-    editor.spawn(c.edit(1, std::chrono::microseconds(round * round * 10)));
-    c.loop.run_for(std::chrono::milliseconds(20));
-    EXPECT(c.loop.run(remove_row(*c.stores[0], "keys", "k", c.soon(5))));
-    c.loop.run(editor.join());
-    REQUIRE(c.confirm(2));
-    EXPECT(c.get(2, "k") == "-");
-  }
-}
-
-TEST_CASE("the claim of a crashed node does not prevent a removal") {
-  Tables c;
-  REQUIRE(c.put(0, "k", "v"));
-  c.abandon_claim(1, "k");
-  EXPECT(
-      c.loop.run(edit_row(*c.stores[0], "keys", "k", "w", c.soon(5))).is(ErrorCode::kOverloaded));
-  EXPECT(c.loop.run(remove_row(*c.stores[0], "keys", "k", c.soon(5))));
-  EXPECT(c.get(2, "k") == "-");
-}
-
 TEST_CASE("the claim of a crashed node does not block other rows") {
   Tables c;
   c.abandon_claim(1, "k");
-  EXPECT(c.loop.run(edit_row(*c.stores[0], "keys", "other", "v", c.soon(5))));
-  EXPECT(c.loop.run(edit_row(*c.stores[0], "iam", "k", "v", c.soon(5))));
+  EXPECT(c.loop.run(c.stores[0]->replace("keys", "other", std::nullopt, "v", c.soon(5))));
+  EXPECT(c.loop.run(c.stores[0]->replace("iam", "k", std::nullopt, "v", c.soon(5))));
 }
 
 TEST_CASE("each row is created exactly once while three nodes compete for hundreds of them") {
