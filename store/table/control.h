@@ -19,6 +19,7 @@ namespace covey {
 struct ControlWrite {
   std::string table, key;
   std::optional<std::string> value;  // nullopt removes the row
+  bool revokes = false;              // the value takes access away, so no floor may discard it
 };
 
 // The error for a row that differs from the one that the caller has read.

@@ -104,7 +104,9 @@ Task<void> ControlLock::clean_up() {
 }
 
 Task<void> ControlLock::withdraw() {
+  ++withdrawals_;
   (void)co_await publish_claims(runtime_.clock.after(kWithdrawTimeout));
+  --withdrawals_;
 }
 
 }  // namespace covey

@@ -34,6 +34,8 @@ class ControlLock {
   // release it within kWaitMax. Errors: kOverloaded, and those of put().
   Task<Status> acquire(std::string name, TimePoint deadline);
   void release(const std::string& name);
+  // Whether other nodes may still lack the row that records a release.
+  bool is_withdrawing() const { return withdrawals_ > 0; }
   // On success, every later holder of a lock has seen this node's clock, and so stamps its rows
   // above those that were stamped here before the call. Errors: as put().
   Task<Status> publish_claims(TimePoint deadline);
@@ -53,6 +55,7 @@ class ControlLock {
   const TimePoint started_;
   std::map<std::string, TimePoint> received_;  // of each node's row, unless it was read from disk
   std::set<std::string> claims_;
+  size_t withdrawals_ = 0;
 };
 
 }  // namespace covey

@@ -91,6 +91,10 @@ tl::unexpected<Error> tables_are_full() {
               "the cluster has reached its limit of users, keys and policies; delete unused ones");
 }
 
+tl::unexpected<Error> peer_tables_are_too_large() {
+  return fail(ErrorCode::kTooLarge, "the other node's control tables are too large");
+}
+
 // Where a PULL goes on: the last row it has seen.
 std::string place_of(const std::string& table, const std::string& key) {
   std::string place;
@@ -98,6 +102,12 @@ std::string place_of(const std::string& table, const std::string& key) {
   writer.bytes(table);
   writer.raw(key);
   return place;
+}
+
+// Returns the size of the row.
+size_t add_to_page(rows::ControlMessage& page, const rows::ControlRow& row) {
+  (*page.add_rows() = row).clear_pending_revocation();
+  return row.ByteSizeLong();
 }
 
 uint64_t hash_of(const rows::ControlRow& row, uint64_t seed) {
@@ -206,6 +216,7 @@ Result<rows::ControlRow> ControlStore::stamped_row(ControlWrite write) {
   row.set_table(std::move(write.table));
   row.set_key(std::move(write.key));
   row.set_removed(!write.value);
+  row.set_pending_revocation(write.revokes);
   if (write.value) row.set_value(std::move(*write.value));
   set_rank(row, hlc_.tick({std::max(runtime_.clock.wall_now().ms, hlc_.wall_ms() + 1)}));
   return row;
@@ -262,13 +273,13 @@ Task<Status> ControlStore::write_locked(ControlWrite change, std::optional<std::
   const RowKey key(change.table, change.key);
   if (get(key.first, key.second) != expected) co_return concurrent_change();
   CO_TRY(rows::ControlRow row, stamped_row(std::move(change)));
-  if (expected && has_level(kAccountsLevel) && !SEEDED_BUG("control-edit-outranks"))
-    row.set_origin_ms(origin_of(rows_.at(key)));
   // If this write reaches only a minority, it must lose against that of the next holder.
   if (!SEEDED_BUG("control-stamp-unpublished")) {
     CO_TRY_STATUS(co_await lock_.publish_claims(runtime_.clock.after(kSyncTimeout)));
   }
   if (get(key.first, key.second) != expected) co_return concurrent_change();
+  if (expected && has_level(kAccountsLevel) && !SEEDED_BUG("control-edit-outranks"))
+    row.set_origin_ms(origin_of(rows_.at(key)));
   std::vector<rows::ControlRow> one(1, std::move(row));
   co_return co_await write(std::move(one), runtime_.clock.after(kSyncTimeout));
 }
@@ -280,7 +291,7 @@ Task<Status> ControlStore::rewrite(std::string table, std::string key, std::stri
     co_return fail(ErrorCode::kNotFound, "no such row");
   const rows::ControlRow& old = it->second;
   CO_TRY(rows::ControlRow row, stamped_row({std::move(table), std::move(key), std::move(value)}));
-  if (has_level(kAccountsLevel)) row.set_origin_ms(origin_of(old));
+  if (has_level(kAccountsLevel) || old.origin_ms() != 0) row.set_origin_ms(origin_of(old));
   if ((old.counter() & kRewritesMax) != kRewritesMax)
     set_rank(row, {old.wall_ms(), old.counter() + 1, peers_.self()});
   std::vector<rows::ControlRow> one(1, std::move(row));
@@ -293,12 +304,29 @@ void ControlStore::on_change(std::string table, std::function<void(std::string_v
 
 Task<Status> ControlStore::write(std::vector<rows::ControlRow> rows, TimePoint deadline) {
   rows::ControlMessage message;
-  message.set_kind(rows::ControlMessage::PUSH);
   for (rows::ControlRow& row : rows) *message.add_rows() = std::move(row);
   CO_TRY_STATUS(check_fence(message));
   CO_TRY_STATUS(co_await merge(message));
+  // Deleting a user with very many keys takes more than one message.
+  for (auto next = message.rows().begin(); next != message.rows().end();) {
+    rows::ControlMessage page;
+    for (size_t bytes = 0; next != message.rows().end() && bytes < kPageBytesMax; ++next)
+      bytes += add_to_page(page, *next);
+    CO_TRY_STATUS(co_await push_until(std::move(page), deadline));
+  }
+  for (const rows::ControlRow& row : message.rows()) {
+    const auto it = rows_.find(RowKey(row.table(), row.key()));
+    if (!row.pending_revocation() || it == rows_.end() || rank_of(it->second) != rank_of(row))
+      continue;
+    it->second.clear_pending_revocation();
+    unstored_.insert(it->first);
+  }
+  co_return Status();
+}
+
+Task<Status> ControlStore::push_until(rows::ControlMessage page, TimePoint deadline) {
   for (;;) {
-    Status done = co_await push(message, deadline);
+    Status done = co_await push(page, deadline);
     if (!done.is(ErrorCode::kStale)) co_return done;
     if (runtime_.clock.now() >= deadline)
       co_return fail(ErrorCode::kUnavailable, "the layout is changing; try again shortly");
@@ -308,6 +336,7 @@ Task<Status> ControlStore::write(std::vector<rows::ControlRow> rows, TimePoint d
 
 Task<Status> ControlStore::push(rows::ControlMessage push, TimePoint deadline) {
   const Replicas members = all_members(topology_);
+  push.set_kind(rows::ControlMessage::PUSH);
   push.set_epoch(members.epoch);
   PeerMessage message;
   message.head = push.SerializeAsString();
@@ -391,7 +420,13 @@ std::vector<ControlStore::RowKey> ControlStore::erased_by_sender(
 
 Task<Status> ControlStore::merge(rows::ControlMessage message) {
   std::vector<RowKey> changed = erased_by_sender(message);
-  for (const RowKey& key : changed) set_row(key, std::nullopt);
+  std::vector<ControlWrite> revocations;
+  for (const RowKey& key : changed) {
+    if (const rows::ControlRow& row = rows_.at(key);
+        row.pending_revocation() && !SEEDED_BUG("control-revocation-erased"))
+      revocations.push_back({key.first, key.second, row.value(), true});
+    set_row(key, std::nullopt);
+  }
   // With its floor this node vouches for all rows of the sender, so none may be left out.
   const bool adopts = message.floor_ms() > floor_ms_;
   bool full = false;
@@ -409,6 +444,12 @@ Task<Status> ControlStore::merge(rows::ControlMessage message) {
     }
     set_row(key, is_old && row.removed() ? std::nullopt : std::optional(std::move(row)));
     changed.push_back(std::move(key));
+  }
+  // The sender has never seen these. The clock has passed the fence, so they are now above the
+  // floor.
+  for (ControlWrite& one : revocations) {
+    const RowKey key(one.table, one.key);
+    set_row(key, *stamped_row(std::move(one)));
   }
   unstored_.insert(changed.begin(), changed.end());
   adopt_floor(message.floor_ms());
@@ -483,8 +524,7 @@ rows::ControlMessage ControlStore::page_after(std::string after) const {
   page.set_begin(std::move(after));
   size_t bytes = 0;
   for (; it != rows_.end() && bytes < kPageBytesMax; ++it) {
-    bytes += it->second.ByteSizeLong();
-    *page.add_rows() = it->second;
+    bytes += add_to_page(page, it->second);
     page.set_after(place_of(it->first.first, it->first.second));
   }
   page.set_more(it != rows_.end());
@@ -538,6 +578,9 @@ Task<Result<rows::ControlMessage>> ControlStore::digest_of(NodeId peer, uint32_t
   ask.set_kind(rows::ControlMessage::DIGEST);
   if (const auto* raised = fence(); raised && raised->wall_ms() > floor_ms_)
     *ask.add_rows() = *raised;
+  // If this request overtook that row, the digests would differ and all rows would be pulled.
+  const auto claims = rows_.find(RowKey(ControlLock::kClaimsTable, peers_.self().hex()));
+  if (lock_.is_withdrawing() && claims != rows_.end()) *ask.add_rows() = claims->second;
   PeerMessage message;
   message.head = ask.SerializeAsString();
   CO_TRY(PeerMessage reply,
@@ -559,36 +602,58 @@ Task<Status> ControlStore::sync_with(NodeId peer, uint32_t epoch, TimePoint dead
   co_return same_epoch;
 }
 
+Task<Result<rows::ControlMessage>> ControlStore::page_of(NodeId peer, std::string after,
+                                                         TimePoint deadline) {
+  rows::ControlMessage ask, page;
+  ask.set_kind(rows::ControlMessage::PULL);
+  ask.set_after(std::move(after));
+  PeerMessage request;
+  request.head = ask.SerializeAsString();
+  CO_TRY(PeerMessage reply,
+         co_await peers_.call(peer, PeerService::kControl, std::move(request),
+                              std::min(deadline, runtime_.clock.after(kSyncTimeout))));
+  if (!page.ParseFromString(reply.head))
+    co_return fail(ErrorCode::kInvalid, "cannot decode a control table message");
+  co_return page;
+}
+
+Task<Status> ControlStore::pull(NodeId peer, TimePoint deadline) {
+  std::string after;
+  for (int pages = 0; pages < kPagesMax; ++pages) {
+    CO_TRY(rows::ControlMessage page, co_await page_of(peer, after, deadline));
+    if (page.floor_ms() > floor_ms_) {
+      co_await adoption_.acquire();
+      const bool adopts = page.floor_ms() > floor_ms_;  // unless another pull has just done so
+      Status done;
+      if (adopts) done = co_await pull_with_floor(peer, deadline);
+      adoption_.release();
+      if (adopts) co_return done;
+    }
+    after = page.after();
+    const bool more = page.more();
+    CO_TRY_STATUS(co_await merge(std::move(page)));
+    if (!more) co_return Status();
+  }
+  co_return peer_tables_are_too_large();
+}
+
 // A higher floor is adopted in one step with all rows. Otherwise a third node could bring back a
 // row that an earlier page has dropped.
-Task<Status> ControlStore::pull(NodeId peer, TimePoint deadline) {
-  rows::ControlMessage ask, all;
-  ask.set_kind(rows::ControlMessage::PULL);
+Task<Status> ControlStore::pull_with_floor(NodeId peer, TimePoint deadline) {
+  rows::ControlMessage all;
+  std::string after;
   for (int pages = 0; pages < kPagesMax; ++pages) {
-    PeerMessage request;
-    request.head = ask.SerializeAsString();
-    CO_TRY(PeerMessage reply,
-           co_await peers_.call(peer, PeerService::kControl, std::move(request),
-                                std::min(deadline, runtime_.clock.after(kSyncTimeout))));
-    rows::ControlMessage page;
-    if (!page.ParseFromString(reply.head))
-      co_return fail(ErrorCode::kInvalid, "cannot decode a control table message");
-    if (ask.after().empty()) all.set_floor_ms(page.floor_ms());
+    CO_TRY(rows::ControlMessage page, co_await page_of(peer, after, deadline));
+    if (after.empty()) all.set_floor_ms(page.floor_ms());
     if (page.floor_ms() != all.floor_ms()) {  // it has risen since the first page
-      ask.clear_after(), all.Clear();
+      after.clear(), all.Clear();
       continue;
     }
-    ask.set_after(page.after());
-    const bool more = page.more();
-    if (all.rows_size() > 0 || page.floor_ms() > floor_ms_) {
-      all.mutable_rows()->MergeFrom(page.rows());
-      if (!more) co_return co_await merge(std::move(all));
-    } else {
-      CO_TRY_STATUS(co_await merge(std::move(page)));
-      if (!more) co_return Status();
-    }
+    after = page.after();
+    all.mutable_rows()->MergeFrom(page.rows());
+    if (!page.more()) co_return co_await merge(std::move(all));
   }
-  co_return fail(ErrorCode::kTooLarge, "the other node's control tables are too large");
+  co_return peer_tables_are_too_large();
 }
 
 Task<Status> ControlStore::hand_over(NodeId peer) {

@@ -115,6 +115,7 @@ class ControlStore : public ControlTables, public PeerHandler {
   Result<rows::ControlRow> stamped_row(ControlWrite write);
   Task<Status> write_locked(ControlWrite write, std::optional<std::string> expected);
   Task<Status> write(std::vector<rows::ControlRow> rows, TimePoint deadline);
+  Task<Status> push_until(rows::ControlMessage page, TimePoint deadline);  // through layout changes
   // Majority of the members, of both sets while joint. kStale: the layout has changed meanwhile.
   Task<Status> push(rows::ControlMessage push, TimePoint deadline);
   // The highest floor that a node has proposed; null: none.
@@ -130,7 +131,9 @@ class ControlStore : public ControlTables, public PeerHandler {
   // Every row that was in memory before the call is durable when it completes.
   Task<Status> store();
   Task<Result<rows::ControlMessage>> digest_of(NodeId peer, uint32_t epoch, TimePoint deadline);
+  Task<Result<rows::ControlMessage>> page_of(NodeId peer, std::string after, TimePoint deadline);
   Task<Status> pull(NodeId peer, TimePoint deadline);
+  Task<Status> pull_with_floor(NodeId peer, TimePoint deadline);
   // Pushes all rows to `peer`, unless it has the same.
   Task<Status> hand_over(NodeId peer);
   Task<Status> compare_with_majority(TimePoint deadline);
@@ -161,7 +164,8 @@ class ControlStore : public ControlTables, public PeerHandler {
     std::shared_ptr<Event> over;  // set at the end of the one under way
   };
   Rounds rounds_;
-  struct Agreed {  // when a distant member last had the same rows
+  Semaphore adoption_{1};  // each pull_with_floor() holds a copy of all rows in memory
+  struct Agreed {          // when a distant member last had the same rows
     TimePoint at;
     uint64_t digest = 0, connection = 0;
   };

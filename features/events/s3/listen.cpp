@@ -131,7 +131,9 @@ Status Listener::check_sender() {
   Identity& who = call_.who.identity;
   TRY(Signer signer, find_signer(who.access_key, token, call_.gateway.users(), auth_settings(call_),
                                  call_.wall_now()));
-  if (signer.identity.user_id != who.user_id) return s3_error(S3Code::kInvalidAccessKeyId);
+  if (signer.identity.user_id != who.user_id ||
+      signer.identity.secret_version != who.secret_version)
+    return s3_error(S3Code::kInvalidAccessKeyId);
   call_.asker = asker_of(call_);
   return of_all() ? outcome(decide_alone(*call_.asker, *call_.route.action, {})) : Status();
 }

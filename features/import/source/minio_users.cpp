@@ -93,13 +93,14 @@ class ImportedUserWriter {
     ControlTables& tables = accounts_.tables();
     const std::string mark = brought_row(change.key);
     if (change.value) {
-      if (tables.get(kBroughtTable, mark) != import_id_) {
+      const bool is_new_mark = tables.get(kBroughtTable, mark) != import_id_;
+      if (is_new_mark) {
         CO_TRY_STATUS(co_await tables.put(kBroughtTable, mark, import_id_, soon()));
       }
       const Status done =
           co_await write_user_row(accounts_, here_.rows, change.key, change.value, soon());
       // An operator has created the row meanwhile, so it is not the import's.
-      if (done.is(ErrorCode::kConflict) && !here_.rows.contains(change.key)) {
+      if (done.is(ErrorCode::kConflict) && is_new_mark && !here_.rows.contains(change.key)) {
         CO_TRY_STATUS(co_await tables.remove(kBroughtTable, mark, soon()));
       }
       co_return done;

@@ -146,7 +146,7 @@ class Following {
     if (done.is(ErrorCode::kConflict)) {
       outcome_ = rows::UserSyncAnswer::MORE;  // the next request plans again
       // A new row that no later request has written was created here, and is not the primary's.
-      if (here_.contains(one.key) || !has_turn()) co_return Status();
+      if (here_.contains(one.key) || marks_.contains(one.key) || !has_turn()) co_return Status();
       co_return co_await unmark(one.key);
     }
     if (!done || value) co_return done;

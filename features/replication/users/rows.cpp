@@ -121,7 +121,7 @@ Task<Status> write_user_row(Accounts& accounts, const SyncedRows& here, SyncedKe
   const ControlWrite write{key.first, key.second, value};
   Task<Status> writing = key.first != kSyncedKeys ? accounts.copy_row(write, expected, deadline)
                          : value ? accounts.copy_key(*access_key_of(key.second, *value), deadline)
-                                 : accounts.delete_key(key.second, deadline);
+                                 : accounts.delete_copied_key(key.second, deadline);
   const Status done = co_await std::move(writing);
   // An earlier run may have written the same on another node.
   co_return done.is(ErrorCode::kConflict) && current() == value ? Status() : done;

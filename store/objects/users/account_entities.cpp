@@ -37,13 +37,11 @@ std::pair<Iam::Link, std::string> link_to(IamKind kind, const rows::IamRow& row)
 
 std::vector<rows::IamRow> Accounts::all_users() const {
   std::map<std::string, rows::IamRow> by_id;
-  for (const AccessKey& key : users_->list()) {
-    const auto [known, is_first] = by_id.try_emplace(key.user_id);
-    rows::IamRow& row = known->second;
-    if (is_first || key.created.ms < row.created_ms()) row.set_created_ms(key.created.ms);
-    if (!is_first) continue;
-    row.set_id(key.user_id), row.set_name(key.display_name);
-    row.set_path("/"), row.set_account(account_of(key.user_id));
+  for (const AccessKey* key : users_->first_keys()) {
+    rows::IamRow& row = by_id[key->user_id];
+    row.set_created_ms(key->created.ms);
+    row.set_id(key->user_id), row.set_name(key->display_name);
+    row.set_path("/"), row.set_account(account_of(key->user_id));
   }
   for (const IamRef& row : iam_->list(IamKind::kUser)) by_id[row->id()] = *row;
   std::vector<rows::IamRow> all;
@@ -67,12 +65,18 @@ rows::IamRow Accounts::new_entity(IamKind kind, std::string name, std::string ac
 ControlGuard Accounts::name_guard(const rows::IamRow& user, NameClash clash) const {
   if (clash == NameClash::kNone) return {};
   auto check = [this, user, clash]() -> Status {
-    for (const rows::IamRow& other : all_users()) {
-      const bool clashes = clash == NameClash::kExact
-                               ? other.name() == user.name() && other.id() != user.minio_root()
-                               : lower(other.name()) == lower(user.name());
-      if (clashes && other.id() != user.id()) return entity_exists(IamKind::kUser, user);
-    }
+    const auto clashes = [&](const std::string& id, const std::string& name,
+                             std::string_view root) {
+      if (name.size() != user.name().size() || id == user.id()) return false;
+      if (clash == NameClash::kIgnoringCase) return lower(name) == lower(user.name());
+      return name == user.name() && id != user.minio_root() && root != user.id();
+    };
+    for (const IamRef& other : iam_->list(IamKind::kUser))
+      if (clashes(other->id(), other->name(), other->minio_root()))
+        return entity_exists(IamKind::kUser, user);
+    for (const AccessKey* key : users_->first_keys())
+      if (clashes(key->user_id, key->display_name, {}) && !iam_->find(IamKind::kUser, key->user_id))
+        return entity_exists(IamKind::kUser, user);
     return {};
   };
   return {"user name " + lower(user.name()), std::move(check)};
@@ -83,9 +87,18 @@ Task<Status> Accounts::create(IamKind kind, rows::IamRow row, TimePoint deadline
   const ControlGuard guard = name_guard(row, kind == IamKind::kUser ? clash : NameClash::kNone);
   if (tables_.get(write.table, write.key) || (guard.check && !guard.check()))
     co_return entity_exists(kind, row);
+  // An earlier user with this ID may have left permissions behind when its last key was deleted.
+  std::vector<ControlWrite> leftovers;
+  if (kind == IamKind::kUser && !users_->display_name(row.id())) {
+    leftovers = belongings_of(row.id());
+    if (tables_.get(kQuotaTable, row.id())) leftovers.push_back({kQuotaTable, row.id()});
+  }
+  std::erase_if(leftovers,
+                [](const ControlWrite& one) { return one.key.ends_with(kRevocationPolicy); });
   const Status stored = co_await tables_.replace_if(write, std::nullopt, guard, deadline);
   if (stored.is(ErrorCode::kConflict)) co_return entity_exists(kind, row);
-  co_return stored;
+  if (!stored || leftovers.empty()) co_return stored;
+  co_return co_await tables_.write_all(std::move(leftovers), extended(deadline));
 }
 
 Task<Status> Accounts::change(IamKind kind, rows::IamRow row, TimePoint deadline) {
@@ -102,20 +115,31 @@ Task<Status> Accounts::rename(IamKind kind, rows::IamRow row, std::string name,
   std::string old_name = row.name();
   row.set_name(std::move(name));
   if (kind == IamKind::kUser && row.name() != old_name)
-    return rename_user(std::move(row), deadline);
+    return rename_user(std::move(row), std::move(old_name), deadline);
   if (lower(row.name()) == lower(old_name)) return change(kind, std::move(row), deadline);
   return rename_group(std::move(row), std::move(old_name), deadline);
 }
 
-Task<Status> Accounts::rename_user(rows::IamRow row, TimePoint deadline) {
+// The row comes last, so that a request that has failed halfway can be repeated with the old name.
+Task<Status> Accounts::rename_user(rows::IamRow row, std::string old_name, TimePoint deadline) {
   const ControlWrite write = entity_write(IamKind::kUser, row);
   const ControlGuard guard = name_guard(row, NameClash::kIgnoringCase);
-  CO_TRY_STATUS(
-      co_await tables_.replace_if(write, tables_.get(write.table, write.key), guard, deadline));
-  for (const AccessKey& listed : keys_of(row.id())) {
+  const std::optional<std::string> stored = tables_.get(write.table, write.key);
+  CO_TRY_STATUS(guard.check());
+  CO_TRY_STATUS(co_await rename_keys(row.id(), row.name(), deadline));
+  const Status done = co_await tables_.replace_if(write, stored, guard, extended(deadline));
+  if (done.is(ErrorCode::kAlreadyExists) || done.is(ErrorCode::kConflict)) {
+    const IamRef now = iam_->find(IamKind::kUser, row.id());
+    CO_TRY_STATUS(co_await rename_keys(row.id(), now ? now->name() : old_name, deadline));
+  }
+  co_return done;
+}
+
+Task<Status> Accounts::rename_keys(std::string user_id, std::string name, TimePoint deadline) {
+  for (const AccessKey& listed : keys_of(user_id)) {
     std::optional<AccessKey> key = users_->find(listed.access_key);
-    if (!key) continue;  // deleted during this loop
-    key->display_name = row.name();
+    if (!key || key->display_name == name) continue;
+    key->display_name = name;
     CO_TRY_STATUS(co_await change_key(std::move(*key), extended(deadline)));
   }
   co_return Status();

@@ -19,16 +19,10 @@ uint64_t next_secret_version(uint64_t last, WallTime now, Rng& rng) {
 }
 
 ControlWrite disabling_row(const AccessKey& key) {
-  return {kDisabledKeyTable, disabled_key_row(key), "1"};
+  return {kDisabledKeyTable, disabled_key_row(key), "1", true};
 }
 
 }  // namespace
-
-std::vector<AccessKey> Accounts::keys_of(std::string_view user_id) const {
-  std::vector<AccessKey> keys = users_->list();
-  std::erase_if(keys, [user_id](const AccessKey& key) { return key.user_id != user_id; });
-  return keys;
-}
 
 AccessKey Accounts::new_key(const std::string& user_id) const {
   const IamRef user = iam_->find(IamKind::kUser, user_id);
@@ -149,11 +143,14 @@ Task<Status> Accounts::set_key_disabled(std::string access_key, bool disabled, T
   co_return co_await change_key(std::move(*key), deadline);
 }
 
+Task<Status> Accounts::delete_copied_key(std::string access_key, TimePoint deadline) {
+  return revoke([this, access_key] { return users_->removal_of(access_key); }, deadline);
+}
+
 Task<Status> Accounts::delete_key(std::string access_key, TimePoint deadline) {
   CO_TRY_STATUS(co_await expect_key(access_key, deadline));
   const std::optional<AccessKey> key = users_->find(access_key);
-  auto wanted = [this, access_key] { return users_->removal_of(access_key); };
-  CO_TRY_STATUS(co_await revoke(wanted, deadline));
+  CO_TRY_STATUS(co_await delete_copied_key(access_key, deadline));
   // Otherwise each short-lived user would leave a row behind for good.
   if (!key || users_->display_name(key->user_id) ||
       policies_->document(key->user_id, kGrantPolicy) != terms_of(*key).policy)

@@ -24,8 +24,9 @@ Task<Status> Accounts::link(Iam::Link link, std::string id, std::string to, Time
   if (link == Iam::Link::kGroup) parents.push_back(iam_key(IamKind::kGroup, to));
   if (link == Iam::Link::kPolicy && !to.starts_with(kAwsPolicy))
     parents.push_back(iam_key(IamKind::kPolicy, to.substr(to.rfind('/') + 1)));
-  const ControlWrite write{kIamTable, iam_key(link, id, to)};
-  CO_TRY_STATUS(co_await tables_.put(write.table, write.key, "1", deadline));
+  CO_TRY_STATUS(co_await tables_.confirm(deadline));
+  const ControlWrite write{kIamTable, iam_key(link, id, to), "1"};
+  CO_TRY_STATUS(co_await grant(write, extended(deadline)));
   co_return co_await check_parents(parents, write, deadline);
 }
 
@@ -44,8 +45,8 @@ Task<Status> Accounts::put_policy(std::string id, std::string name, std::string 
   const auto own = policies_->own(id);
   if (own && own->size() >= kInlinePoliciesMax && !own->contains(name))
     co_return fail(ErrorCode::kInvalid, "a user can have at most 10 policies");
-  const ControlWrite write{kPolicyTable, policy_row(id, name)};
-  CO_TRY_STATUS(co_await tables_.put(write.table, write.key, std::move(document), deadline));
+  const ControlWrite write{kPolicyTable, policy_row(id, name), std::move(document)};
+  CO_TRY_STATUS(co_await grant(write, extended(deadline)));
   co_return co_await check_parents(parents, write, deadline);
 }
 
@@ -65,7 +66,8 @@ Task<Status> Accounts::set_disabled(std::string id, bool disabled, TimePoint dea
   if (row_key_of(id).starts_with(iam_key(IamKind::kRole, "")))
     co_return fail(ErrorCode::kInvalid,
                    "a role cannot be disabled; end its sessions with: covey user end-sessions");
-  const ControlWrite write{kPolicyTable, policy_row(id, kDisabledPolicies[0]), kDenyEverything};
+  const ControlWrite write{kPolicyTable, policy_row(id, kDisabledPolicies[0]), kDenyEverything,
+                           true};
   if (disabled) co_return co_await revoke_row(write, deadline);
   CO_TRY_STATUS(co_await tables_.confirm(deadline));
   for (const char* name : kDisabledPolicies) {
@@ -83,7 +85,7 @@ Task<Status> Accounts::end_sessions(std::string id, TimePoint deadline) {
     const std::string old = policies_->document(id, kRevocationPolicy).value_or("");
     const bool is_later = old.starts_with(kDenyOlderSessions) && old > document;
     return std::vector<ControlWrite>{
-        {kPolicyTable, policy_row(id, kRevocationPolicy), is_later ? old : document}};
+        {kPolicyTable, policy_row(id, kRevocationPolicy), is_later ? old : document, true}};
   };
   co_return co_await revoke(wanted, deadline);
 }

@@ -57,6 +57,14 @@ Task<Status> Accounts::revoke_row(ControlWrite write, TimePoint deadline) {
   return revoke([write] { return std::vector{write}; }, deadline);
 }
 
+Task<Status> Accounts::grant(ControlWrite write, TimePoint deadline) {
+  const std::optional<std::string> stored = tables_.get(write.table, write.key);
+  if (!stored) return tables_.put(write.table, write.key, *write.value, deadline);
+  // The equal row may not have reached a majority yet.
+  if (stored == write.value) return tables_.rewrite(write.table, write.key, *stored, deadline);
+  return tables_.replace(write.table, write.key, stored, write.value, deadline);
+}
+
 // Below kAccountsLevel, a change that holds the lock of a deleted row can still restore it.
 Task<void> Accounts::await_old_changes(std::vector<ControlWrite> writes, TimePoint deadline) {
   for (const ControlWrite& one : writes)

@@ -61,7 +61,9 @@ class Accounts {
 
   // ---- access keys, including service accounts (account_keys.cpp)
 
-  std::vector<AccessKey> keys_of(std::string_view user_id) const;
+  std::vector<AccessKey> keys_of(std::string_view user_id) const {
+    return users_->keys_of(user_id);
+  }
   // A generated key for an existing user, not stored yet. It has that user's name and permissions.
   AccessKey new_key(const std::string& user_id) const;
   // A change. If the key's user is new, the user is granted the key's policy. Errors: kInvalid,
@@ -73,7 +75,8 @@ class Accounts {
   Task<Status> change_key(AccessKey key, TimePoint deadline);
   // Disabling is a revocation, enabling a change. Errors: kNotFound, kNotImplemented.
   Task<Status> set_key_disabled(std::string access_key, bool disabled, TimePoint deadline);
-  // A revocation. A user without an IAM row ends with the last key. Errors: kNotFound.
+  // A revocation. A user without an IAM row ends with the last key, and loses the policy that
+  // create_key() has granted. Errors: kNotFound.
   Task<Status> delete_key(std::string access_key, TimePoint deadline);
 
   // ---- users, groups, roles, managed policies and identity providers (account_entities.cpp)
@@ -115,6 +118,8 @@ class Accounts {
 
   // Like create_key() or change_key(), but writes no other row. REQUIRES: as change_key().
   Task<Status> copy_key(AccessKey key, TimePoint deadline);
+  // Like delete_key(), but removes no policy.
+  Task<Status> delete_copied_key(std::string access_key, TimePoint deadline);
   // A change of any other row of an account, which the caller has read as `expected`.
   Task<Status> copy_row(ControlWrite write, std::optional<std::string> expected,
                         TimePoint deadline);
@@ -126,6 +131,8 @@ class Accounts {
   // `wanted` returns the rows as they must be, and is called again once this node is up to date.
   Task<Status> revoke(std::function<std::vector<ControlWrite>()> wanted, TimePoint deadline);
   Task<Status> revoke_row(ControlWrite write, TimePoint deadline);
+  // Stores a permission so that it loses against a concurrent removal. REQUIRES: a confirm().
+  Task<Status> grant(ControlWrite write, TimePoint deadline);
   Task<void> await_old_changes(std::vector<ControlWrite> writes, TimePoint deadline);
   // The key of the IAM row with this ID; empty: there is none.
   std::string row_key_of(std::string_view id) const;
@@ -136,7 +143,8 @@ class Accounts {
   Status check_key(const AccessKey& key) const;
   Task<Status> expect_key(std::string access_key, TimePoint deadline);
   ControlGuard name_guard(const rows::IamRow& user, NameClash clash) const;
-  Task<Status> rename_user(rows::IamRow row, TimePoint deadline);
+  Task<Status> rename_user(rows::IamRow row, std::string old_name, TimePoint deadline);
+  Task<Status> rename_keys(std::string user_id, std::string name, TimePoint deadline);
   Task<Status> rename_group(rows::IamRow row, std::string old_name, TimePoint deadline);
   std::vector<std::string> users_of(IamKind kind, const rows::IamRow& row) const;
   std::vector<ControlWrite> belongings_of(const std::string& id) const;

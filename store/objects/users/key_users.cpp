@@ -68,11 +68,15 @@ void KeyUsers::reload(std::string_view access_key) {
   } else {
     to_reseal_.erase(name);
   }
-  if (unsealed) {
-    keys_[name] = std::move(unsealed->key);
-  } else {
-    keys_.erase(name);
+  if (const auto old = keys_.find(name); old != keys_.end()) {
+    const auto user = by_user_.find(old->second.user_id);
+    user->second.erase({old->second.created.ms, name});
+    if (user->second.empty()) by_user_.erase(user);
+    keys_.erase(old);
   }
+  if (!unsealed) return;
+  const AccessKey& key = keys_[name] = std::move(unsealed->key);
+  by_user_[key.user_id][{key.created.ms, key.access_key}] = &key;
 }
 
 std::optional<KeyUsers::Unsealed> KeyUsers::unseal(std::string_view access_key,
@@ -138,10 +142,24 @@ std::optional<AccessKey> KeyUsers::find(std::string_view access_key) const {
 }
 
 std::optional<std::string> KeyUsers::display_name(std::string_view user_id) const {
-  for (const auto& [access_key, key] : keys_) {
-    if (key.user_id == user_id) return key.display_name;
-  }
+  if (const auto user = by_user_.find(user_id); user != by_user_.end())
+    return user->second.begin()->second->display_name;
   return name_of_other_ ? name_of_other_(user_id) : std::nullopt;
+}
+
+std::vector<AccessKey> KeyUsers::keys_of(std::string_view user_id) const {
+  std::vector<AccessKey> keys;
+  if (const auto user = by_user_.find(user_id); user != by_user_.end())
+    for (const auto& [age, key] : user->second) keys.push_back(*key);
+  std::ranges::sort(keys, {}, &AccessKey::access_key);
+  return keys;
+}
+
+std::vector<const AccessKey*> KeyUsers::first_keys() const {
+  std::vector<const AccessKey*> first;
+  first.reserve(by_user_.size());
+  for (const auto& [user_id, keys] : by_user_) first.push_back(keys.begin()->second);
+  return first;
 }
 
 std::vector<AccessKey> KeyUsers::list() const {

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <functional>
+#include <map>
 #include <set>
 #include <string>
 #include <unordered_map>
@@ -31,6 +32,11 @@ class KeyUsers : public Users, public SealedTable {
   std::vector<AccessKey> list() const override;
   Task<Status> confirm(TimePoint deadline) override { return tables_.confirm(deadline); }
 
+  // Sorted by access key.
+  std::vector<AccessKey> keys_of(std::string_view user_id) const;
+  // The oldest key of each user, which has the user's name. Valid until the next change.
+  std::vector<const AccessKey*> first_keys() const;
+
   std::string sealed_row(const AccessKey& key) const;
   // The writes that delete a key.
   std::vector<ControlWrite> removal_of(const std::string& access_key) const;
@@ -58,6 +64,10 @@ class KeyUsers : public Users, public SealedTable {
   ControlTables& tables_;
   ClusterSealer sealer_;
   std::unordered_map<std::string, AccessKey> keys_;
+  // By user ID, then by age. It points into keys_.
+  std::map<std::string, std::map<std::pair<int64_t, std::string_view>, const AccessKey*>,
+           std::less<>>
+      by_user_;
   std::set<std::string> to_reseal_;
   std::function<std::optional<std::string>(std::string_view id)> name_of_other_;
 };

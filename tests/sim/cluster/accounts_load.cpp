@@ -1,5 +1,6 @@
 #include "tests/sim/cluster/accounts_load.h"
 
+#include "proto/protocol.h"
 #include "store/objects/users/key_terms.h"
 
 namespace covey::sim {
@@ -75,6 +76,8 @@ Task<void> AccountsLoad::change_key(At at, std::string access_key, bool new_secr
 
 Task<void> AccountsLoad::disable_key(At at, std::string access_key) {
   Accounts& accounts = accounts_at(*at);
+  const std::optional<AccessKey> known = accounts.users().find(access_key);
+  if (known && accounts.tables().has_level(kAccountsLevel)) deleted_[at].insert(known->secret_key);
   const Status done =
       co_await accounts.set_key_disabled(access_key, true, at->clock().after(kAccountCall));
   if (!is_acknowledged(at, "disables " + access_key, done)) co_return;

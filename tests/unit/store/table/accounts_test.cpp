@@ -94,6 +94,10 @@ struct AccountNodes : SyncCluster {
   std::vector<std::unique_ptr<Accounts>> accounts;
 };
 
+std::string allowing(const std::string& action) {
+  return R"({"Statement":[{"Effect":"Allow","Resource":"*","Action":")" + action + "\"}]}";
+}
+
 Task<void> note_outcome(Task<Status> task, Status& outcome) { outcome = co_await std::move(task); }
 
 }  // namespace
@@ -123,10 +127,63 @@ TEST_CASE("accounts: disabling a key at a disconnected node keeps a concurrent n
   EXPECT(c.set_disabled(2, "key", true).is(ErrorCode::kUnavailable));
   EXPECT(c.secret(2, "key") == "disabled");
   REQUIRE(c.change(0, "key", "third-secret"));
+  SUBCASE("above the floor") {}
+  SUBCASE("below the floor, after a restart") {
+    c.loop.run_for(1s);
+    REQUIRE(c.create(0, "other"));
+    REQUIRE(c.remove(0, "other"));
+    c.erase_tombstones(0);
+    c.reopen(2);
+  }
   c.converge();
   c.expect_everywhere("key", "disabled");
   REQUIRE(c.set_disabled(1, "key", false));
   c.expect_everywhere("key", "third-secret");
+}
+
+TEST_CASE("accounts: a node that returns from below the floor does not disable a key again") {
+  AccountNodes c;
+  REQUIRE(c.create(0, "key"));
+  REQUIRE(c.set_disabled(2, "key", true));
+  c.isolate(2);
+  REQUIRE(c.set_disabled(0, "key", false));
+  c.erase_tombstones(0);
+  c.reopen(2);
+  c.converge();
+  c.expect_everywhere("key", "first-secret");
+}
+
+TEST_CASE("accounts: repeating or editing a grant does not undo its concurrent removal") {
+  AccountNodes c;
+  REQUIRE(c.loop.run(c.accounts[0]->put_policy("bob", "own", allowing("s3:GetObject"), c.soon())));
+  c.isolate(2);
+  EXPECT_FALSE(c.loop.run(c.accounts[2]->remove_policy("bob", "own", c.soon())));
+  c.loop.run_for(1s);
+  for (const char* action : {"s3:GetObject", "s3:PutObject"})
+    REQUIRE(c.loop.run(c.accounts[0]->put_policy("bob", "own", allowing(action), c.soon())));
+  c.converge();
+  for (const auto& node : c.accounts) EXPECT_FALSE(node->policies().document("bob", "own"));
+}
+
+TEST_CASE("accounts: a new user inherits no permissions from an earlier user of the same ID") {
+  AccountNodes c;
+  Accounts& accounts = *c.accounts[0];
+  REQUIRE(c.create(0, "key"));
+  REQUIRE(c.loop.run(accounts.put_policy("owner", "all", allowing("s3:*"), c.soon())));
+  REQUIRE(c.remove(0, "key"));
+  rows::IamRow user = accounts.new_entity(IamKind::kUser, "successor");
+  user.set_id("owner");
+  REQUIRE(c.loop.run(accounts.create(IamKind::kUser, user, c.soon())));
+  EXPECT_FALSE(accounts.policies().document("owner", "all"));
+}
+
+TEST_CASE("accounts: a revocation that exceeds one message reaches every node") {
+  AccountNodes c;
+  std::vector<ControlWrite> writes;
+  for (int n = 0; n < 100; ++n)
+    writes.push_back({"large", std::to_string(n), std::string(60'000, 'x')});
+  REQUIRE(c.loop.run(c.tables(0).write_all(writes, c.soon())));
+  for (size_t i = 0; i < 3; ++i) EXPECT(c.tables(i).list("large").size() == writes.size());
 }
 
 TEST_CASE("accounts: a deletion at an outdated node with a slow clock still deletes") {
