@@ -38,7 +38,7 @@ Problem shared_zone(const Member& arbiter) {
   problem.what =
       fmt::format("arbiter {} shares zone {} with a data node", arbiter.name, arbiter.zone);
   problem.over = fmt::format("arbiter {} now has its own zone", arbiter.name);
-  problem.means = "if that zone fails, the other data node has no majority";
+  problem.means = "if that zone fails, the remaining data node cannot form a quorum";
   problem.next = {
       fmt::format("move {} to a third site, set `zone` in its covey.toml, and restart it: "
                   "systemctl restart covey",

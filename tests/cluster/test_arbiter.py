@@ -187,7 +187,7 @@ def test_an_arbiter_alone_has_names_without_bodies(three):
     plan = json.loads(three.covey(1, "layout", "plan", "--remove", "node2", "--json").stdout)
     assert any("arbiter node3 would store all objects" in danger for danger in plan["dangers"]), plan
     three.kill(1, 2)
-    wait_until("it says what is lost", lambda: "stores only their metadata" in three.covey(ARBITER, "recover", "node1", "node2").stdout)
+    wait_until("it says what is lost", lambda: "which stores only metadata" in three.covey(ARBITER, "recover", "node1", "node2").stdout)
     assert "stores only their metadata" in three.covey(ARBITER, "recover", "--read-only").stdout
     assert [one["Key"] for one in three.client(ARBITER).list_objects_v2(Bucket="large")["Contents"]] == ["0"]
 

@@ -14,7 +14,7 @@ import botocore.config
 import pytest
 
 from local import LONG, NO_DISK_WARNING, LocalCluster, running, wait_until
-from process import OwnNode, covey, set_lines
+from process import OwnNode, covey
 
 pytestmark = pytest.mark.long
 
@@ -207,7 +207,7 @@ def test_a_member_with_an_outdated_secret_says_so_and_is_invited_again(cluster, 
     assert list(cluster.problems(3)) == ["outdated-secret"] and cluster.covey(3, "status").returncode == 1
     wait_until("its log says so", lambda: "outdated cluster secret" in cluster.log(3))
     known = wait_until("the others know it", lambda: cluster.problems(1).get("outdated-secret"))
-    assert known["node"] == "node3" and known["next"][0] == "covey invite", known
+    assert known["node"] == "node3" and known["next"][0] == "create an invitation: covey invite", known
     wait_until("it is not called down as well", lambda: "node-down" not in cluster.problems(1))
 
     done = cluster.covey(3, "join", invitation(cluster))

@@ -133,7 +133,8 @@ Task<Result<Watched>> begin_watch(EventCalls& calls, Subscriptions& subscription
                        [&](PartitionId one) { return position.ranks.contains(one); });
   };
   if (from && (from->bucket != bucket->id || !has_all(*from)))
-    co_return fail(ErrorCode::kInvalid, "the position is incomplete or belongs to another bucket");
+    co_return fail(ErrorCode::kInvalid,
+                   "invalid stream position: it is truncated or belongs to another bucket");
   std::vector<Watched> one(1);
   CO_TRY(one[0].bucket, co_await subscriptions.keep_watched(bucket, deadline));
   CO_TRY_STATUS(co_await subscriptions.follow(one[0].bucket, deadline));

@@ -229,7 +229,7 @@ Task<Status> Listener::begin() {
   } else {
     auto begun = co_await events_.watch(call_.bucket.state(), query_.from, call_.soon());
     if (query_.from && begun.is(ErrorCode::kInvalid))
-      co_return bad_position(call_, "is incomplete or belongs to another bucket");
+      co_return bad_position(call_, "is truncated or belongs to another bucket");
     CO_TRY(Watched one, std::move(begun));
     watched_.push_back(std::move(one));
   }
