@@ -99,7 +99,7 @@ def test_positions_that_cannot_be_served(wire, bucket, listen):
     head, varint = raw[:17], rb"[\x80-\xff]*[\x00-\x7f]"
     partitions = re.findall(b"(%s)(?:%s){2}.{8}(?:%s){2}" % (varint, varint, varint), raw[17:], re.DOTALL)
     oldest = head + b"".join(partition + bytes(12) for partition in partitions)
-    for position, said in [(oldest, "has expired"), (head, "is incomplete")]:
+    for position, said in [(oldest, "has expired"), (head, "is truncated")]:
         answer = wire.request("GET", f"/{bucket}", [CREATED, ("position", base64.urlsafe_b64encode(position).decode().rstrip("="))])
         assert (answer.status, answer.code) == (400, "InvalidArgument") and said in answer.message, answer
 
