@@ -8,9 +8,10 @@
   changed_when: covey_reloaded.rc == 0 and (covey_reloaded.stdout | from_json).taken | length > 0
   failed_when: covey_reloaded.rc not in [0, 3] and not covey_cannot_reload
 
+# Whole seconds would count a unit that was written just before the start as newer.
 - name: Check whether the unit has changed since Covey started
   ansible.builtin.shell:
-    cmd: find "$UNIT" -newermt "$(systemctl show --timestamp=unix --property=ExecMainStartTimestamp --value covey.service)"
+    cmd: find "$UNIT" -newermt "$(systemctl show --timestamp=us+utc --property=ExecMainStartTimestamp --value covey.service)"
   environment:
     UNIT: /etc/systemd/system/covey.service.d/folders.conf
   register: covey_unit_newer
