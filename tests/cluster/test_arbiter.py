@@ -197,7 +197,7 @@ def test_a_cluster_of_three_copies_takes_an_arbiter_only_after_a_yes(cluster, tm
     token = json.loads(cluster.covey(1, "invite", "--json").stdout)["token"]
     with OwnNode(tmp_path / "tiny", made=("join", token, "--arbiter"), name="tiny") as node:
         node.start()
-        wait_until("it says why it waits", lambda: "from 3 copies to 2" in cluster.problems(1).get("no-member", {}).get("what", ""))
+        wait_until("it says why it waits", lambda: "number of copies from 3 to 2" in cluster.problems(1).get("no-member", {}).get("what", ""))
         refused = cluster.covey(1, "node", "add", "tiny")
         assert refused.returncode == 1 and "2 copies instead of 3" in refused.stderr
         assert cluster.status(1)["layout"]["object_copies"] == 3

@@ -64,10 +64,9 @@ def test_one_node(new_cluster):
 def test_three_healthy_nodes(new_cluster):
     cluster = new_cluster("status-three").up()
     store_objects(cluster, 12, MIB)
-    text = status_with(cluster, "healthy: 3 nodes, tolerates 1 failure", r"Objects +12 in 1 bucket, 12\.0 MiB",
-                       "Redundancy +3 copies; tolerates the loss of any one of 3 zones$",
-                       *(rf"node{k}[ *]+zone{k} +online +{SIZE} +{SIZE}" for k in cluster.nodes))
-    assert "next:" not in text
+    status_with(cluster, "healthy: 3 nodes, tolerates 1 failure", r"Objects +12 in 1 bucket, 12\.0 MiB",
+                "Redundancy +3 copies; tolerates the loss of any one of 3 zones$", r"node3 .*\n\Z",  # no problems follow the table
+                *(rf"node{k}[ *]+zone{k} +online +{SIZE} +{SIZE}" for k in cluster.nodes))
 
 
 def test_five_nodes_with_one_dead(new_cluster):

@@ -48,7 +48,7 @@ def test_an_administrator_follows_a_link_and_steers_it(cluster, core, carol, tab
     assert link(cluster, "status")[0]["paused"]
     wait_until("the line is closed", lambda: all(cluster.metrics(k)['link_resting{link="core"}'] for k in cluster.nodes))
     bucket.put("cat", bytes(2048))
-    expect(tab.row("site1")).to_contain_text("behind")
+    expect(tab.row("site1")).to_contain_text("Replication lag")
     core.kill(1)
     tab.click("Resume")
     expect(section).to_contain_text("Replication has been failing for")
