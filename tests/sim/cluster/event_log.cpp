@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "features/events/core/rules.h"
+#include "store/register/rank.h"
 
 namespace covey::sim {
 namespace {
@@ -171,12 +172,18 @@ std::string EventLog::only_versions_that_were(const std::set<std::string>& liste
 }
 
 std::string EventLog::arrived_in_order() const {
-  std::map<std::string, std::map<std::string, const Heard*>> seen;
+  std::map<std::string, std::map<std::string, const Heard*>> seen, last;
+  for (const Heard& one : all_) last[one.event.key()][one.event.change().sequencer()] = &one;
   for (const Heard& one : all_) {
     auto& of_key = seen[one.event.key()];
     const std::string& sequencer = one.event.change().sequencer();
     if (!of_key.emplace(sequencer, &one).second) continue;
     for (auto later = of_key.upper_bound(sequencer); later != of_key.end(); ++later) {
+      // For a change that it had to settle, a new holder reports the key's current state. That
+      // state must arrive again in its proper place.
+      const bool taken_over =
+          from_sortable(of_key.begin()->first).ballot < from_sortable(later->first).ballot;
+      if (taken_over && last[one.event.key()][later->first] > &one) continue;
       // A new holder cannot recall a request that the previous one has already sent.
       const EventPush& other = later->second->push;
       if (other.sender == one.push.sender || other.sent_ns <= one.push.sent_ns)
