@@ -104,8 +104,18 @@ def test_a_refusal_names_the_element(node):
         assert status == 400 and "<Code>Malformed" in text and named in text, text
 
 
+@pytest.fixture
+def upgraded(tmp_path):
+    """A node that an earlier release created, and that release. Its cluster level still permits a rollback."""
+    old = release.built(release.named("a058018")["commit"])
+    with FolderNode(tmp_path / "data") as made:
+        made.start("--bucket", "photos", command=(old, "serve")).stop()
+        yield made.start(), old
+
+
 @pytest.mark.long
-def test_the_release_follows_a_rule_without_days_and_opens_nothing_for_a_short_offset(node):
+def test_the_release_follows_a_rule_without_days_and_opens_nothing_for_a_short_offset(upgraded):
+    node, old = upgraded
     s3 = node.client()
     list_publicly_until(node, in_minutes(-20, "+02"))
     s3.create_bucket(Bucket="history", ObjectLockEnabledForBucket=True)
@@ -113,7 +123,7 @@ def test_the_release_follows_a_rule_without_days_and_opens_nothing_for_a_short_o
     s3.put_bucket_lifecycle_configuration(Bucket="history", LifecycleConfiguration={"Rules": [rule]})
     node.stop()
     set_lines(f"{node.folder}/covey.toml", lifecycle_day='"1s"')
-    node.start(command=(release.built(release.named("a058018")["commit"]), "serve"))
+    node.start(command=(old, "serve"))
     assert requests.get(f"{node.url}/photos", timeout=60).status_code == 403
     for size in range(1, 6):
         s3.put_object(Bucket="history", Key="k", Body=bytes(size))

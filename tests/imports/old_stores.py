@@ -152,8 +152,12 @@ class Minio2023(Minio):
 
 
 class InPlaceOfMinio(Minio):
-    def command(self):
-        return [BINARY, *super().command()[1:]]
+    executable = BINARY
+
+    def restart_with(self, executable):
+        self.kill()
+        self.executable = executable
+        self.start()
 
     def covey(self, *args):
         done = covey("--config", os.path.join(self.dir, "data"), *args)

@@ -11,6 +11,7 @@ from botocore.config import Config
 from botocore.exceptions import ClientError
 from local import TREE
 from old_stores import InPlaceOfMinio, Minio
+from process import BINARY
 
 both = pytest.mark.parametrize("kind", [InPlaceOfMinio, pytest.param(Minio, marks=pytest.mark.long)])
 APP = "https://app.example.net"
@@ -136,13 +137,17 @@ def test_mc_accepts_the_access_keys_of_the_manual(ours):
 
 
 @pytest.mark.long
-def test_the_release_enforces_the_policy_of_a_session_without_a_role(ours):
-    s3 = client(ours, "s3", assume(ours, ours.key, Policy=PHOTOS))
-    ours.kill()
-    file = Path(ours.dir, "data/covey.toml")
-    file.write_text(re.sub(r"(?m)^(any_role|cors_origins|ignore_acls) .*", "", file.read_text()))
-    ours.command = lambda: [release.built(release.named("a058018")["commit"]), "server", "data"]
-    ours.start()
-    assert s3.get_object(Bucket="photos", Key="k")["ContentLength"] == 1000
-    with denied():
-        s3.get_object(Bucket="other", Key="k")
+def test_the_release_enforces_the_policy_of_a_session_without_a_role():
+    old = release.built(release.named("a058018")["commit"])
+    store = InPlaceOfMinio()
+    store.executable = old  # It creates the store, so that the cluster level permits a rollback.
+    with store:
+        for bucket in ("photos", "other"):
+            store.s3.create_bucket(Bucket=bucket)
+            store.s3.put_object(Bucket=bucket, Key="k", Body=b"x" * 1000)
+        store.restart_with(BINARY)
+        s3 = client(store, "s3", assume(store, store.key, Policy=PHOTOS))
+        store.restart_with(old)
+        assert s3.get_object(Bucket="photos", Key="k")["ContentLength"] == 1000
+        with denied():
+            s3.get_object(Bucket="other", Key="k")
