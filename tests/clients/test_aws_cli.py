@@ -17,6 +17,9 @@ def test_everyday(aws, home):
     for number in range(4):
         (home / "tree" / "sub dir" / f"file {number}.txt").write_bytes(b"0123456789" * 1000 * number)
     (home / "tree" / "top").write_bytes(b"top")
+    # LastModified has whole seconds, as at AWS, so the CLI would upload a file again that was written in the second of its upload.
+    for path in (home / "tree").rglob("*"):
+        os.utime(path, (path.stat().st_mtime - 1,) * 2)
     aws("s3", "mb", f"s3://{name}")
     aws("s3", "sync", str(home / "tree"), f"s3://{name}/tree")
     listed = aws("s3", "ls", "--recursive", f"s3://{name}/").decode().splitlines()
