@@ -28,7 +28,7 @@ def mixed(request, old):
 def check_links_and_imports_refused(mixed, tmp_path):
     early = mixed.covey(1, "link", "accept", "edge", "--bucket", "upgraded", "--yes")
     assert early.returncode == 1
-    assert "does not support replication links. Upgrade them" in early.stderr
+    assert "does not support links; upgrade them" in early.stderr
     secret = tmp_path / "secret"
     secret.write_text(mixed.env["AWS_SECRET_ACCESS_KEY"])
     secret.chmod(0o600)
