@@ -220,6 +220,10 @@ Task<Status> Rebuild::as_it_was() {
     co_return co_await anew(true);
   }
   store.kv = std::move(found->kv);
+  // The journals may lack index rows that an older release wrote, so the next start checks all.
+  WriteBatch checkpoint;
+  checkpoint.erase(node_row_key(kCheckpointRow));
+  CO_TRY_STATUS(co_await store.kv->write_bulk(std::move(checkpoint)));
   CO_TRY_STATUS(co_await store.finish());
   std::vector<std::string> old = {config_.meta_dir + "/meta.mdb"};
   CO_TRY_STATUS(move_aside(old, config_.meta_dir + "/before-rebuild"));

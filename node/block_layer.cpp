@@ -37,10 +37,9 @@ BlockLayer::BlockLayer(Runtime runtime, Scope& scope, MemoryBudget& memory, cons
   };
 }
 
-Task<Status> BlockLayer::open(const IndexSummary* summary) {
+Task<Status> BlockLayer::open() {
   open_ = true;
-  CO_TRY_STATUS(
-      co_await segments_.open([this](BlockKey key) { service_.recovered(key); }, summary));
+  CO_TRY_STATUS(co_await segments_.open([this](BlockKey key) { service_.recovered(key); }));
   co_return scrub_.open();
 }
 

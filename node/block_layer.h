@@ -25,7 +25,7 @@ class BlockLayer {
              Peers& peers, const Topology& topology, SegmentOptions segments);
 
   // `summary`: as in SegmentStore::open. Errors: kCorrupt, kNoSpace, kIo.
-  Task<Status> open(const IndexSummary* summary);
+  Task<Status> open();
   // REQUIRES: the scope is joined.
   Task<void> close();
 

@@ -72,7 +72,8 @@ Task<Status> LocalMetadata::open_store(const SecretRing& secrets) {
   options.begins_small = may_begin_small(options);
   options.may_archive = [this] { return !snapshots_ || snapshots_->may_archive(); };
   const bool unchecked = check_note_.begin_unchecked();
-  options.check = !unchecked, options.check_as_read = options.folds_later = unchecked;
+  options.check = !unchecked, options.check_as_read = unchecked;
+  options.folds_later = true;
   options.damaged = [this](const Error& error) { met_damage(error); };
   VerifierSettings verified;
   verified.interval = config_.metadata_check_interval;
@@ -87,7 +88,6 @@ Task<Status> LocalMetadata::open_store(const SecretRing& secrets) {
     damaged_ = opened.error().message;
   CO_TRY(kv_, std::move(opened));
   (void)::unlink(config_.damage_note().c_str());
-  start_.recovered = kv_->durable_sequence();
   SnapshotSettings settings;
   settings.interval = config_.snapshot_interval;
   MetaFolders folders(config_.data_dirs.front());

@@ -38,8 +38,7 @@ class LocalMetadata {
   const NodeIdentity& identity() const { return identity_; }
   struct Start {
     uint64_t boot = 0;
-    uint64_t recovered = 0;  // durable_sequence() before this start wrote anything
-    bool fresh = false;      // the id was made at this start
+    bool fresh = false;  // the id was made at this start
   };
   const Start& this_start() const { return start_; }
   Kv& kv() { return *kv_; }

@@ -236,7 +236,7 @@ Task<Status> Server::open_storage() {
   tuning.disk_waits = &local_.disk_waits();
   storage_ = std::make_unique<Storage>(runtime_, jobs_, config_, secrets_, local_.kv(), *witness_,
                                        *cluster_, local_.this_start().boot, std::move(tuning));
-  CO_TRY_STATUS(co_await storage_->open(local_.this_start().recovered, disk_failed));
+  CO_TRY_STATUS(co_await storage_->open(disk_failed));
   storage_->blocks().watch().stamp_of = [this](std::string folder) {
     return folder_stamp(runtime_.cpu, std::move(folder));
   };
@@ -566,9 +566,6 @@ Task<void> Server::stop() {
   log_debug("stopping: peers");
   if (peers_started_) co_await peers_->stop();
   log_debug("stopping: metadata");
-  Status recorded;
-  if (s3_ && !local_.damaged()) recorded = co_await storage_->record_stop();
-  if (!recorded) log_info("the next start will check all partitions: {}", recorded.error().message);
   co_await local_.close();
 }
 

@@ -1,12 +1,9 @@
 #include "node/storage.h"
 
-#include "base/core/codec.h"
-#include "base/core/log.h"
 #include "store/erasure/service.h"
-#include "store/meta/node_rows.h"
 #include "store/sync/audit.h"
 #include "store/sync/changed_blocks.h"
-#include "store/sync/stop_record.h"
+#include "store/sync/checkpoint.h"
 #include "store/table/local_reads_setting.h"
 
 namespace covey {
@@ -66,7 +63,7 @@ Levels Storage::levels() {
 
 Storage::~Storage() { CHECK(scope_.running() == 0); }
 
-Task<Status> Storage::open(uint64_t sequence, std::function<void(const Error&)> fatal) {
+Task<Status> Storage::open(std::function<void(const Error&)> fatal) {
   SegmentOptions segments;
   segments.reads_whole_blocks = config_.gateway_loops > 0;
   segments.dirs = config_.data_dirs;
@@ -80,6 +77,7 @@ Task<Status> Storage::open(uint64_t sequence, std::function<void(const Error&)> 
   segments.sample_rng = tuning_.sample_rng;
   segments.segment_bytes = tuning_.segment_bytes;
   segments.align_from_bytes = tuning_.align_from_bytes;
+  segments.boot = boot_;
   segments.open_files_max = tuning_.open_segments_max;
   segments.is_replicated = [this] {
     return topology_.layout() && topology_.layout()->current.copies > 1;
@@ -87,15 +85,19 @@ Task<Status> Storage::open(uint64_t sequence, std::function<void(const Error&)> 
   segments.fatal = std::move(fatal);
   blocks_ = std::make_unique<BlockLayer>(runtime_, scope_, memory_, config_, kv_, peers_, topology_,
                                          std::move(segments));
-  CO_TRY(const auto record, read_stop_record(kv_, peers_.self(), boot_, sequence));
-  const IndexSummary* const summary = record ? &record->index : nullptr;
-  CO_TRY_STATUS(co_await blocks_->open(summary));
+  CO_TRY_STATUS(co_await blocks_->open());
   rows_ = std::make_unique<RowLayer>(runtime_, scope_, kv_, peers_, topology_, boot_);
   std::vector<const RegisterTable*> tables;
   for (const auto& feature : features_)
     for (const RegisterTable* table : feature->tables()) tables.push_back(table);
   CO_TRY_STATUS(co_await rows_->open(tuning_.sync_sizes, std::move(tables)));
-  if (record && blocks_->watch().uses_summary()) restore_logs(record->logs);
+  LogCursors& cursors = rows_->sync().cursors();
+  changed_blocks_ = std::make_unique<ChangedBlocks>(runtime_.clock, kv_, topology_,
+                                                    change_log_of(kv_), cursors, blocks_->repair());
+  checkpoint_ = std::make_unique<Checkpoint>(
+      Checkpoint::Deps{kv_, topology_, blocks_->service().segments(), cursors,
+                       blocks_->repair().checks(), *changed_blocks_});
+  CO_TRY_STATUS(co_await checkpoint_->restore());
   rows_->registers().replica().await_block = [this](PartitionId home, VersionId version,
                                                     TimePoint deadline) {
     return blocks_->service().await_copy({home, {version, 0}}, deadline);
@@ -153,13 +155,11 @@ void Storage::start_sync() {
   rows_->usage().behind = behind;
   objects_->expirer().behind = behind;
   Acceptor& acceptor = rows_->registers().acceptor();
-  changed_blocks_ =
-      std::make_unique<ChangedBlocks>(runtime_.clock, kv_, topology_, acceptor.changes().log(),
-                                      rows_->sync().cursors(), blocks_->repair());
+  resync_->save_checkpoint = [this] { return checkpoint_->save(); };
   resync_->changed_blocks = changed_blocks_.get();
   const Duration pause = kOrphanDelays * config_.reclaim_delay;
   audit_ = std::make_unique<Audit>(
-      Audit::Deps{runtime_, topology_, acceptor.changes(), rows_->sync(), blocks_->repair(),
+      Audit::Deps{runtime_, kv_, topology_, acceptor.changes(), rows_->sync(), blocks_->repair(),
                   *resync_, tuning_.resync.every, tuning_.audit_pause.value_or(pause)});
   const auto stretch = [this](Duration usual) { return audit_->stretch(usual); };
   jobs_.start(scope_, after_catch_up(*this, runtime_.clock, audit_->job()));
@@ -215,33 +215,7 @@ Task<void> Storage::stop() {
   if (rows_) co_await rows_->stop();
   co_await scope_.join();
   if (blocks_) co_await blocks_->close();
-}
-
-Task<Status> Storage::record_stop() {
-  const auto layout = topology_.layout();
-  // The scan at the start is what reports lost blocks again, also to a layout change.
-  if (!resync_ || layout->joint() || !blocks_->repair().checks().gaps().lacking.empty())
-    co_return fail(ErrorCode::kUnavailable, "the node is starting, moving data, or missing blocks");
-  StopRecord record;
-  CO_TRY(record.index,
-         co_await blocks_->service().segments().summarize(layout->current.partitions()));
-  LogCursors& cursors = rows_->sync().cursors();
-  for (const PartitionId partition : cursors.partitions(peers_.self()))
-    if (!changed_blocks_->has_cursor(partition)) changed_blocks_->forget(partition);
-  Writer logs(record.logs);
-  CO_TRY_STATUS(rows_->registers().acceptor().changes().log().save(logs));
-  cursors.save(logs);
-  co_return co_await write_stop_record(kv_, peers_.self(), boot_, std::move(record));
-}
-
-void Storage::restore_logs(std::string_view saved) {
-  log_info(
-      "skipping the index scan: the last shutdown was clean and the segment files are unchanged");
-  Reader logs(saved);
-  rows_->registers().acceptor().changes().log().restore(logs);
-  rows_->sync().cursors().restore(logs);
-  for (const PartitionId partition : rows_->sync().cursors().partitions(peers_.self()))
-    blocks_->repair().checks().inherit(partition);
+  if (resync_) (void)co_await checkpoint_->save();
 }
 
 }  // namespace covey

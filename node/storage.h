@@ -24,6 +24,7 @@
 namespace covey {
 
 class Audit;
+class Checkpoint;
 class ErasureService;
 
 // What no operator sets, but a simulation does, to see in minutes what takes days.
@@ -52,8 +53,8 @@ class Storage {
   ~Storage();
 
   // Registers its handlers with the peers. Before they start. `fatal` is told once when a data disk
-  // failed. `sequence`: as for read_stop_record. Errors: kCorrupt, kNoSpace, kIo.
-  Task<Status> open(uint64_t sequence, std::function<void(const Error&)> fatal);
+  // failed. Errors: kCorrupt, kNoSpace, kIo.
+  Task<Status> open(std::function<void(const Error&)> fatal);
   // Moves what this node keeps when the layout changes.
   DataMover& mover() { return *mover_; }
   // Call it with each layout that the node adopts.
@@ -70,9 +71,6 @@ class Storage {
   // are still reached.
   Task<void> take_leave();
   Task<void> stop();
-  // Makes the next start quick. REQUIRES: stopped, and no other node is answered any more. Errors:
-  // kUnavailable (the next start has to check everything), those of Kv.
-  Task<Status> record_stop();
 
   const FeatureList& features() const { return features_; }
   MemoryBudget& memory() { return memory_; }
@@ -98,7 +96,6 @@ class Storage {
   }
 
  private:
-  void restore_logs(std::string_view saved);
   MetadataStage metadata_stage();
   void start_sync();
 
@@ -121,6 +118,7 @@ class Storage {
   std::unique_ptr<ObjectLayer> objects_;
   FeatureList features_ = make_features();
   std::unique_ptr<ChangedBlocks> changed_blocks_;
+  std::unique_ptr<Checkpoint> checkpoint_;
   std::unique_ptr<Resync> resync_;
   std::unique_ptr<Audit> audit_;
 };

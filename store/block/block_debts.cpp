@@ -59,7 +59,8 @@ Task<Status> BlockDebts::put_here(BlockMessage message, Blob payload, bool is_co
 void BlockDebts::recovered(BlockKey key) {
   WriteBatch batch;
   batch.put(debt_key(key), "");
-  Status kept = kv_.write_unlogged(std::move(batch));
+  Status kept = kv_.write_deferred(batch);
+  if (!kept) kept = kv_.write_unlogged(std::move(batch));
   if (!kept)
     log_warn("cannot schedule a replica check for a recovered block: {}", to_string(kept.error()));
 }
@@ -124,7 +125,7 @@ void BlockDebts::pay(const BlockKey& key) {
   WriteBatch batch;
   batch.erase(debt_key(key));
   young_.erase(hash_of(key.id));
-  Status erased = kv_.write_unlogged(std::move(batch));
+  Status erased = kv_.write_deferred(std::move(batch));
   if (!erased)
     log_debug("cannot remove a block from the delivery queue: {}", to_string(erased.error()));
 }

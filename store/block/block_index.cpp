@@ -11,8 +11,6 @@
 namespace covey {
 namespace {
 
-constexpr size_t kForgottenMax = 4096;  // then every version counts as forgotten
-
 std::string index_prefix(PartitionId home) { return block_row_prefix(TableId::kBlockIndex, home); }
 
 std::string index_key(const BlockKey& block) { return block_row_key(TableId::kBlockIndex, block); }
@@ -66,47 +64,79 @@ void BlockIndex::remember(WriteBatch& batch, const BlockKey& key, const BlockPla
   batch.put(index_key(key), std::move(value));
 }
 
-void BlockIndex::forget(WriteBatch& batch, const BlockKey& key, const BlockPlace& place) {
-  batch.erase(index_key(key));
-  if (files_.holds(place)) count_dead(key, place);
+Status BlockIndex::add(const BlockKey& key, const BlockPlace& place, WriteBatch batch) {
+  // An unreadable row is replaced, which leaves the earlier copy counted as live.
+  const Result<std::optional<BlockPlace>> found = find(key);
+  if (!found) saved_.invalidate();
+  const std::optional<BlockPlace> before = found.value_or(std::nullopt);
+  if (before) count_dead(key, *before);
+  count_live(key, place);
+  remember(batch, key, place);
+  Status written = saved_.write(std::move(batch));
+  if (written) return written;
+  count_dead(key, place);
+  if (before) count_live(key, *before);
+  return written;
 }
 
-void BlockIndex::unforget(const Placed& blocks) {
-  for (const auto& [key, place] : blocks) {
-    if (!files_.holds(place)) continue;
-    uint64_t& dead = files_.at(place.segment).dead;
-    dead -= std::min(dead, place.record_bytes());
-    dead_bytes_ -= std::min(dead_bytes_, place.record_bytes());
-    count_live(key, place);
-  }
+Status BlockIndex::erase(const Placed& blocks, WriteBatch batch) {
+  for (const auto& [key, place] : blocks) batch.erase(index_key(key)), count_dead(key, place);
+  Status written = saved_.write(std::move(batch));
+  if (written) return written;
+  for (const auto& [key, place] : blocks) count_live(key, place);
+  return written;
+}
+
+Status BlockIndex::lose(const BlockKey& key, const BlockPlace& place) {
+  // The checkpoint may still say that the block's partition is complete.
+  if (!SEEDED_BUG("checkpoint-survives-loss")) saved_.invalidate();
+  return erase({{key, place}}, WriteBatch());
+}
+
+void BlockIndex::count_record(const BlockPlace& place) {
+  Segment& segment = files_.at(place.segment);
+  segment.used += place.record_bytes(), segment.dead += place.record_bytes();
+  dead_bytes_ += place.record_bytes();
+  saved_.note_count(place.segment);
 }
 
 void BlockIndex::count_live(const BlockKey& key, const BlockPlace& place) {
-  live_bytes_ += place.record_bytes();
-  home_bytes_[key.home] += place.record_bytes();
+  if (!files_.holds(place)) return;
+  const uint64_t bytes = place.record_bytes();
+  Segment& segment = files_.at(place.segment);
+  segment.dead -= std::min(segment.dead, bytes), dead_bytes_ -= std::min(dead_bytes_, bytes);
+  live_bytes_ += bytes, home_bytes_[key.home] += bytes;
+  saved_.note_count(place.segment), saved_.note_partition(key.home);
   if (recounted_to_.empty() || index_key(key) >= recounted_to_) return;
-  files_.at(place.segment).recounted += place.record_bytes();
-  recounted_bytes_[key.home] += place.record_bytes();
+  segment.recounted += bytes, recounted_bytes_[key.home] += bytes;
 }
 
 void BlockIndex::count_dead(const BlockKey& key, const BlockPlace& place) {
+  if (!files_.holds(place)) return;
   const auto lower = [&place](uint64_t& bytes) { bytes -= std::min(bytes, place.record_bytes()); };
-  count_garbage(place);
+  Segment& segment = files_.at(place.segment);
+  segment.dead += place.record_bytes(), dead_bytes_ += place.record_bytes();
   lower(live_bytes_), lower(home_bytes_[key.home]);
+  saved_.note_count(place.segment), saved_.note_partition(key.home);
   if (recounted_to_.empty() || index_key(key) >= recounted_to_) return;
-  lower(files_.at(place.segment).recounted), lower(recounted_bytes_[key.home]);
+  lower(segment.recounted), lower(recounted_bytes_[key.home]);
 }
 
-void BlockIndex::count_garbage(const BlockPlace& place) {
-  files_.at(place.segment).dead += place.record_bytes();
-  dead_bytes_ += place.record_bytes();
+Task<Status> BlockIndex::remove_segment(uint64_t segment) {
+  WriteBatch batch;
+  batch.erase(SegmentFiles::row_key(segment));
+  batch.erase(SegmentFiles::use_key(segment));
+  batch.erase(SavedCounts::row_key(segment));
+  const Segment removed = files_.at(segment);
+  files_.remove(segment);
+  if (Status written = saved_.write(std::move(batch)); !written) {
+    files_.add(segment) = removed;
+    co_return written;
+  }
+  dead_bytes_ -= std::min(dead_bytes_, removed.dead);
+  co_return co_await kv_.durable(kv_.visible_version());
 }
 
-void BlockIndex::count_removed(const Segment& segment) {
-  dead_bytes_ -= std::min(dead_bytes_, segment.dead);
-}
-
-// What is live is what the index says; the counts in the segments' rows may be older than a drop.
 Task<Result<BlockIndex::Recounted>> BlockIndex::recount(size_t rows) {
   if (recounted_to_.empty()) {
     recounted_to_ = table_begin(TableId::kBlockIndex);
@@ -133,17 +163,26 @@ Task<Result<BlockIndex::Recounted>> BlockIndex::recount(size_t rows) {
     recounted_to_ = row->key();
     co_return page;
   }
-  for (auto& [id, segment] : files_.all()) {
-    // A scan does not count a record with a bad head. Compaction must not take it for moved.
-    segment.used = std::max(segment.used, segment.recounted);
-    segment.dead = segment.used - segment.recounted;
-  }
-  set_counts(recounted_bytes_);
+  take_recount();
   co_return page;
 }
 
-void BlockIndex::set_counts(std::map<PartitionId, uint64_t> live_bytes) {
-  home_bytes_ = std::move(live_bytes);
+// Any number of counts may differ, so they are saved in steps, without a checkpoint.
+void BlockIndex::take_recount() {
+  for (auto& [id, segment] : files_.all()) {
+    // A scan does not count a record with a bad head. Compaction must not take it for moved.
+    if (segment.used < segment.recounted) segment.used = segment.recounted, saved_.note_end(id);
+    const uint64_t dead = segment.used - segment.recounted;
+    if (std::exchange(segment.dead, dead) != dead) saved_.invalidate(), saved_.note_count(id);
+  }
+  for (const auto& [home, bytes] : home_bytes_) recounted_bytes_.try_emplace(home, 0);
+  for (const auto& [home, bytes] : recounted_bytes_)
+    if (std::exchange(home_bytes_[home], bytes) != bytes)
+      saved_.invalidate(), saved_.note_partition(home);
+  sum_counts();
+}
+
+void BlockIndex::sum_counts() {
   live_bytes_ = dead_bytes_ = 0;
   for (const auto& [home, bytes] : home_bytes_) live_bytes_ += bytes;
   for (const auto& [id, segment] : files_.all()) dead_bytes_ += segment.missing ? 0 : segment.dead;
@@ -245,21 +284,14 @@ Task<Status> BlockIndex::drop(PartitionId home, VersionId version, RefusalTerm t
     for (; rows->valid(); rows->next()) batch.erase(std::string(rows->key()));
   }
   rows.reset();
-  for (const auto& [key, place] : found) forget(batch, key, place);
-  // Not the segments' rows: this batch is logged, the index rows that a segment's position speaks
-  // for are not, and a position that outlives them would lose acknowledged blocks.
-  if (SEEDED_BUG("block-position-logged")) {
-    for (const auto& [key, place] : found) files_.remember(batch, place.segment);
-  }
   if (term == RefusalTerm::kExpiring && !refused(version)) {
     ExpiringRefusal expiring{home, version, {}};
     for (const auto& [key, place] : found) expiring.segments.insert(place.segment);
     expiring.put(batch);
   }
   batch.put(refused_store_key(version), "");
-  Status written = co_await kv_.write(std::move(batch));
-  if (!written) unforget(found);
-  co_return written;
+  CO_TRY_STATUS(erase(found, std::move(batch)));
+  co_return co_await kv_.durable(kv_.visible_version());
 }
 
 Task<Status> BlockIndex::forget(std::vector<BlockKey> keys, WriteBatch batch) {
@@ -268,23 +300,9 @@ Task<Status> BlockIndex::forget(std::vector<BlockKey> keys, WriteBatch batch) {
     CO_TRY(std::optional<BlockPlace> place, find(key));
     if (place) found.emplace_back(key, *place);
   }
-  for (const auto& [key, place] : found) {
-    forget(batch, key, place);
-    if (forgotten_.size() < kForgottenMax) forgotten_.insert(key.id.version);
-  }
-  if (batch.empty()) co_return Status();
-  ++forgettings_;
-  Status written = co_await kv_.write(std::move(batch));
-  if (!written) unforget(found);
-  co_return written;
-}
-
-Task<Status> BlockIndex::fold_if_forgotten(VersionId version) {
-  if (forgotten_.size() < kForgottenMax && !forgotten_.contains(version)) co_return Status();
-  const uint64_t before = forgettings_;
-  CO_TRY_STATUS(co_await kv_.fold());
-  if (forgettings_ == before) forgotten_.clear();
-  co_return Status();
+  if (found.empty() && batch.empty()) co_return Status();
+  CO_TRY_STATUS(erase(found, std::move(batch)));
+  co_return co_await kv_.durable(kv_.visible_version());
 }
 
 }  // namespace covey

@@ -1,8 +1,8 @@
 // BlockIndex: where this node's copies of blocks are, which versions it refuses, and how many bytes
 // are live or garbage.
 //
-// The places are rows in Kv, without the journal (segment_store.h says how they survive a crash). A
-// row stays while its file is missing, and counts again when the file is back.
+// The places are rows in Kv (segment_store.h says how they survive a crash). A row stays while its
+// file is missing, and counts again when the file is back.
 //
 // Loop thread only.
 #pragma once
@@ -10,13 +10,13 @@
 #include <cstdint>
 #include <map>
 #include <optional>
-#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "base/async/clock.h"
 #include "store/block/blocks.h"
+#include "store/block/saved_counts.h"
 #include "store/block/segment_files.h"
 #include "store/meta/kv.h"
 
@@ -26,7 +26,9 @@ Result<BlockPlace> decode_block_place(std::string_view bytes);
 
 class BlockIndex {
  public:
-  BlockIndex(Kv& kv, SegmentFiles& files) : kv_(kv), files_(files) {}
+  // `boot`: as for SavedCounts.
+  BlockIndex(Kv& kv, SegmentFiles& files, uint64_t boot = 0)
+      : kv_(kv), files_(files), saved_(kv, files, home_bytes_, boot) {}
 
   // The look-ups below block for a cold row. block_loads.h has what does not.
   Kv& kv() const { return kv_; }
@@ -67,29 +69,25 @@ class BlockIndex {
   uint64_t live_bytes() const { return live_bytes_; }
   uint64_t dead_bytes() const { return dead_bytes_; }
 
-  // ---- Changes. A row that a batch gets here counts once the batch is written.
+  // ---- Changes. Each is visible before it suspends. Errors: those of Kv; nothing has changed
+  // then.
 
+  SavedCounts& saved() { return saved_; }
   static void remember(WriteBatch& batch, const BlockKey& key, const BlockPlace& place);
-  // Counts the record as garbage at once. If the batch is refused, unforget() has to follow.
-  void forget(WriteBatch& batch, const BlockKey& key, const BlockPlace& place);
-  using Placed = std::vector<std::pair<BlockKey, BlockPlace>>;
-  // Counts these records as live again.
-  void unforget(const Placed& blocks);
+  // Makes a record that counts as garbage the block's copy, together with `batch`. An earlier copy
+  // becomes garbage.
+  Status add(const BlockKey& key, const BlockPlace& place, WriteBatch batch);
+  // Forgets a copy that is damaged.
+  Status lose(const BlockKey& key, const BlockPlace& place);
   // Forgets every block of the version and refuses later ones; durable when it completes.
   Task<Status> drop(PartitionId home, VersionId version, RefusalTerm term);
-  // Visible before it suspends, together with `batch`. After a crash the blocks may be back.
+  // Together with `batch`; durable when it completes.
   Task<Status> forget(std::vector<BlockKey> keys, WriteBatch batch);
-  // Before a block of the version is written. A start repeats the journal's erasures, and one of
-  // them could undo a place that was saved without the journal.
-  Task<Status> fold_if_forgotten(VersionId version);
+  // Forgets the segment; durable when it completes. Its file stays.
+  Task<Status> remove_segment(uint64_t segment);
 
-  void count_live(const BlockKey& key, const BlockPlace& place);
-  // A live record became garbage.
-  void count_dead(const BlockKey& key, const BlockPlace& place);
-  // A record that was never live.
-  void count_garbage(const BlockPlace& place);
-  // The segment is to be removed.
-  void count_removed(const Segment& segment);
+  // Counts a new record, as garbage until it is added.
+  void count_record(const BlockPlace& place);
   // Counts the next `rows` of the index, and returns those of their blocks whose files are missing.
   // Blocks may come and go between the calls. After the last row the new counts replace the old
   // ones, and the next call starts over, as it does after an error. Errors: kCorrupt, kIo.
@@ -98,18 +96,23 @@ class BlockIndex {
     bool more = false;
   };
   Task<Result<Recounted>> recount(size_t rows);
-  // Instead of a recount. REQUIRES: the segments' own counts are exact.
-  void set_counts(std::map<PartitionId, uint64_t> live_bytes);
+  // Instead of a recount. REQUIRES: the counts of the segments and partitions are exact.
+  void sum_counts();
 
  private:
+  using Placed = std::vector<std::pair<BlockKey, BlockPlace>>;
+  Status erase(const Placed& blocks, WriteBatch batch);
+  void count_live(const BlockKey& key, const BlockPlace& place);
+  void count_dead(const BlockKey& key, const BlockPlace& place);
+  void take_recount();
+
   std::string recounted_to_;  // rows below this key; empty: no count is running
   std::map<PartitionId, uint64_t> recounted_bytes_;
   Kv& kv_;
   SegmentFiles& files_;
   uint64_t live_bytes_ = 0, dead_bytes_ = 0;
   std::map<PartitionId, uint64_t> home_bytes_;  // of live records
-  std::set<VersionId> forgotten_;               // since fold_if_forgotten() last folded
-  uint64_t forgettings_ = 0;
+  SavedCounts saved_;
 };
 
 }  // namespace covey

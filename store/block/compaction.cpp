@@ -180,13 +180,9 @@ Task<Status> Compaction::rescue(File& file, RecordWalk::Record record) {
   if (payload.size() != place.payload_bytes ||
       !verify_chunks(record.head.chunk_crcs, 0, payload.view()))
     co_return Status();
-  CO_TRY_STATUS(co_await index_.fold_if_forgotten(key.id.version));
   CO_TRY(lacking, is_lacking());
   if (!lacking) co_return Status();
-  WriteBatch batch;
-  BlockIndex::remember(batch, key, place);
-  CO_TRY_STATUS(kv_.write_unlogged(std::move(batch)));
-  index_.unforget({{key, place}});
+  CO_TRY_STATUS(index_.add(key, place, WriteBatch()));
   log_debug("recovered block {} {} from {}", key.id.version.hex(), key.id.index,
             SegmentFiles::name(place.segment));
   co_return Status();
@@ -214,12 +210,7 @@ Task<Status> Compaction::move(RecordWalk::Record record, Purpose purpose) {
 
 Task<Status> Compaction::remove_segment(uint64_t segment) {
   std::string file_path = files_.path(segment), folder = files_.folder(files_.at(segment).dir);
-  index_.count_removed(files_.at(segment));
-  files_.remove(segment);
-  WriteBatch batch;
-  batch.erase(SegmentFiles::row_key(segment));
-  batch.erase(SegmentFiles::use_key(segment));
-  CO_TRY_STATUS(co_await kv_.write(std::move(batch)));
+  CO_TRY_STATUS(co_await index_.remove_segment(segment));
   Status removed = co_await disk_.remove(file_path);
   if (!removed && !removed.is(ErrorCode::kNotFound)) co_return removed;
   CO_TRY_STATUS(co_await disk_.sync_dir(folder));

@@ -2,7 +2,6 @@
 
 #include "base/core/human.h"
 #include "base/core/log.h"
-#include "store/block/block_loads.h"
 #include "store/block/block_rows.h"
 #include "store/meta/range_scan.h"
 
@@ -22,12 +21,7 @@ Status DamagedBlocks::set_aside(const BlockKey& key, const BlockPlace& place, co
   ++quarantined_;
   log_error("block {} {} in {} is corrupt ({}); it will be fetched from another node",
             key.id.version.hex(), key.id.index, SegmentFiles::name(place.segment), error.message);
-  WriteBatch batch;
-  index_.forget(batch, key, place);
-  if (Status written = kv_.write_unlogged(std::move(batch)); !written) {
-    index_.unforget({{key, place}});
-    return written;
-  }
+  TRY_STATUS(index_.lose(key, place));
   if (files_.contains(place.segment)) files_.at(place.segment).searched = false;
   report(key);
   if (kept_ < kKeptMax && !scope_.stop_requested() && files_.contains(place.segment)) {
@@ -93,15 +87,16 @@ Task<Status> DamagedBlocks::set_all_aside(uint64_t segment) {
   CO_TRY(const std::vector<BlockKey> keys, co_await blocks_in(segment));
   uint64_t lost = 0;
   for (const BlockKey& key : keys) {
-    CO_TRY(const std::optional<BlockPlace> place, co_await read_place(index_, key));
+    auto find = [&] {
+      (void)kv_.get(block_row_key(TableId::kBlockRepairs, key));  // as in report_all()
+      return index_.find(key);
+    };
+    CO_TRY(const std::optional<BlockPlace> place, co_await kv_.read(find));
     if (!place || place->segment != segment) continue;
-    WriteBatch batch;
-    index_.forget(batch, key, *place);
-    Status written = co_await kv_.write_bulk(std::move(batch));
-    if (!written) index_.unforget({{key, *place}});
-    CO_TRY_STATUS(std::move(written));
+    CO_TRY_STATUS(index_.lose(key, *place));
+    report(key);  // in the same turn, so that no checkpoint calls the partition complete
     ++lost;
-    co_await report_all(std::vector(1, key));
+    co_await runtime_.loop.yield();
   }
   quarantined_ += lost;
   if (lost > 0)

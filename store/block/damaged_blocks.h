@@ -21,7 +21,7 @@ class DamagedBlocks {
 
   // Sets the function that is called for each copy that is bad or missing.
   void on_damaged(std::function<void(const BlockKey&)> callback) { damaged_ = std::move(callback); }
-  // Errors: those of Kv::write_unlogged.
+  // Errors: those of Kv::write_deferred.
   Status set_aside(const BlockKey& key, const BlockPlace& place, const Error& error);
   // The blocks that the index finds in the segment. Scans the whole index. Errors: kCorrupt, kIo.
   Task<Result<std::vector<BlockKey>>> blocks_in(uint64_t segment);

@@ -1,7 +1,12 @@
 #include "store/block/segment_files.h"
 
-#include <algorithm>
+#define XXH_INLINE_ALL
+#include <xxhash.h>
 
+#include <algorithm>
+#include <array>
+
+#include "base/async/together.h"
 #include "base/core/codec.h"
 #include "base/core/log.h"
 #include "base/core/round.h"
@@ -10,6 +15,8 @@
 
 namespace covey {
 namespace {
+
+constexpr size_t kMeasuredPerCall = 512, kMeasuredAtOnce = 4;
 
 // Where the last record from `from` on ends. The walk stops at one that reaches `end`.
 Task<Result<uint64_t>> end_of_records(uint64_t segment, File& file, uint64_t from, uint64_t end) {
@@ -130,6 +137,44 @@ Task<Status> SegmentFiles::set_found(uint64_t segment, size_t dir, uint64_t segm
   unreadable_.erase(segment);
   ++changes_;
   co_return Status();
+}
+
+void SegmentFiles::set_listed(uint64_t segment, size_t dir) {
+  Segment& found = at(segment);
+  found.dir = dir, found.file_bytes = found.end, found.missing = false;
+  unmeasured_.push_back(segment);
+  ++changes_;
+}
+
+void SegmentFiles::forget_listed() {
+  for (const uint64_t segment : std::exchange(unmeasured_, {})) set_missing(segment);
+}
+
+Task<Status> SegmentFiles::measure(uint64_t segment, uint64_t segment_bytes) {
+  if (!contains(segment) || at(segment).missing) co_return Status();
+  const uint64_t end = at(segment).end;
+  const Result<uint64_t> size = co_await usable_bytes(segment, path(segment), segment_bytes);
+  if (size.is(ErrorCode::kOverloaded)) co_return tl::unexpected(size.error());
+  if (size.value_or(0) < end) set_missing(segment);
+  co_return Status();
+}
+
+Task<Status> SegmentFiles::measure_some(Loop& loop, uint64_t segment_bytes) {
+  const size_t count = std::min(unmeasured_.size(), kMeasuredPerCall);
+  const size_t first = unmeasured_.size() - count;
+  auto one = [&](size_t i) { return measure(unmeasured_[first + i], segment_bytes); };
+  CO_TRY_STATUS(co_await for_each_at_once(loop, count, kMeasuredAtOnce, one));
+  unmeasured_.resize(first);
+  co_return Status();
+}
+
+uint64_t SegmentFiles::missing_digest() const {
+  uint64_t digest = 0;
+  for (const auto& [id, segment] : segments_) {
+    const std::array<uint64_t, 2> facts{id, segment.file_bytes};
+    if (segment.file_bytes < segment.end) digest += XXH3_64bits(facts.data(), sizeof facts);
+  }
+  return digest;
 }
 
 Task<Result<std::shared_ptr<File>>> SegmentFiles::file(uint64_t segment) {

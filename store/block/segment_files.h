@@ -16,6 +16,7 @@
 #include <vector>
 
 #include "base/async/disk.h"
+#include "base/async/loop.h"
 #include "store/block/segment_format.h"
 #include "store/meta/kv.h"
 
@@ -42,6 +43,7 @@ struct Segment {
   uint64_t file_bytes = kGrowing;      // an older copy of the file is shorter than `end`
   bool closed = true;
   bool missing = false;  // its file is in no data folder now, or unreadable. It may come back
+  bool newest = false;   // of its directory, as far as is known (saved_counts.h)
   // For compaction.h.
   bool thinned = false;   // as Compaction::set_thinned()
   bool searched = false;  // for needed records that the index does not name
@@ -96,6 +98,17 @@ class SegmentFiles {
   // The segment's file was found in this data directory, at a start or after it was missing.
   // Errors: kNotFound, kIo; the segment counts as missing then.
   Task<Status> set_found(uint64_t segment, size_t dir, uint64_t segment_bytes);
+  // As set_found(), but assumes that the file has its recorded length until measure_some() has
+  // opened it.
+  void set_listed(uint64_t segment, size_t dir);
+  // Undoes set_listed() for all files.
+  void forget_listed();
+  // Opens some of those files. One that is too short counts as missing, until it is found again.
+  // REQUIRES: one call at a time. Errors: kOverloaded.
+  Task<Status> measure_some(Loop& loop, uint64_t segment_bytes);
+  bool is_measured() const { return unmeasured_.empty(); }
+  // Covers which files are missing or too short; 0: none is.
+  uint64_t missing_digest() const;
   // A write to the data directory failed. Its segments are missing until the next start, because a
   // later sync could succeed without the data, and reads could come from the page cache.
   void set_failed(size_t dir, const Error& error);
@@ -127,6 +140,7 @@ class SegmentFiles {
 
  private:
   void set_unreadable(uint64_t segment, const Error& error);
+  Task<Status> measure(uint64_t segment, uint64_t segment_bytes);
   Task<Result<uint64_t>> usable_bytes(uint64_t segment, std::string path, uint64_t segment_bytes);
 
   Disk& disk_;
@@ -136,6 +150,7 @@ class SegmentFiles {
   std::list<std::pair<uint64_t, std::shared_ptr<File>>> open_files_;  // most recently used first
   std::map<size_t, std::string> failed_dirs_;
   std::map<uint64_t, std::string> unreadable_;
+  std::vector<uint64_t> unmeasured_;
   std::set<size_t> suspect_dirs_;
   std::vector<DirActivity> activity_;
   uint64_t changes_ = 0;

@@ -15,10 +15,6 @@
 
 namespace covey {
 
-// When the records of so many segments were written, their places are folded. This bounds what a
-// start has to scan.
-inline constexpr uint64_t kUnsavedSegments = 2;
-
 enum class Tier : uint8_t { kFast, kSlow };
 // A body below this size stays on a fast disk: a slow one would seek for longer than it reads.
 inline constexpr uint32_t kSlowBodyBytesMin = 256 * kKiB;
@@ -37,6 +33,7 @@ struct SegmentOptions {
   std::set<size_t> slow_dirs;              // by their numbers in `dirs`; never the first
   uint64_t segment_bytes = kSegmentBytes;  // a multiple of kDirectAlign
   size_t open_files_max = kOpenSegmentsMax;
+  uint64_t boot = 0;  // counts this node's starts
   // A write of at least this size begins and ends at multiples of kDirectAlign.
   size_t align_from_bytes = kDirectBytesMin;
   // A client's read takes a whole block at once. Other threads then read and decrypt it, where the

@@ -1,6 +1,5 @@
 #include "store/block/segment_store.h"
 
-#include "base/core/seeded_bug.h"
 #include "store/block/segment_recovery.h"
 
 namespace covey {
@@ -10,40 +9,26 @@ SegmentStore::SegmentStore(SegmentOptions options, Runtime runtime, Kv& kv)
       runtime_(runtime),
       kv_(kv),
       files_(runtime.disk, options_.dirs, options_.open_files_max),
-      index_(kv, files_),
+      index_(kv, files_, options_.boot),
       damaged_(runtime, scope_, kv, files_, index_),
       reader_(files_, index_, damaged_),
       tiers_(options_, runtime, scope_, kv, files_, index_),
-      watch_(options_, runtime.disk, files_, damaged_, tiers_),
+      watch_(options_, runtime, files_, damaged_, tiers_),
       sampler_(options_, options_.sample_rng ? *options_.sample_rng : runtime.rng, files_, index_,
                reader_, watch_),
       compaction_(runtime.disk, kv, files_, index_, damaged_, reader_, tiers_),
       eviction_(options_, runtime, kv, files_, tiers_, compaction_) {}
 
-Task<Status> SegmentStore::open(std::function<void(BlockKey)> recovered,
-                                const IndexSummary* summary) {
-  SegmentRecovery recovery(runtime_, kv_, files_, index_, tiers_, options_.segment_bytes,
-                           std::move(recovered));
-  CO_TRY_STATUS(co_await recovery.run());
-  // A data folder may be older than the metadata, or empty.
-  const bool is_unchanged = summary && (summary->segments_digest == segments_digest(files_) ||
-                                        SEEDED_BUG("changelog-files-unchecked"));
-  if (is_unchanged) {
-    index_.set_counts(summary->live_bytes);
+Task<Status> SegmentStore::open(std::function<void(BlockKey)> recovered) {
+  SegmentRecovery recovery(options_, runtime_, kv_, files_, index_, tiers_, std::move(recovered));
+  CO_TRY(const bool matches_checkpoint, co_await recovery.run());
+  if (matches_checkpoint) {
+    index_.sum_counts();
   } else {
     CO_TRY_STATUS(co_await outcome_of(damaged_.report_missing()));
   }
-  watch_.begin(is_unchanged);
+  watch_.begin(matches_checkpoint);
   co_return Status();
-}
-
-Task<Result<IndexSummary>> SegmentStore::summarize(PartitionId partitions) {
-  if (!watch_.is_counted()) co_return fail(ErrorCode::kUnavailable, "segment files have changed");
-  CO_TRY_STATUS(co_await store_segment_counts(kv_, files_));
-  IndexSummary summary{segments_digest(files_), {}};
-  for (PartitionId home = 0; home < partitions; ++home)
-    if (index_.bytes_of(home) > 0) summary.live_bytes[home] = index_.bytes_of(home);
-  co_return summary;
 }
 
 Task<void> SegmentStore::close() {

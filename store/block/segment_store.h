@@ -2,10 +2,9 @@
 //
 // A put is durable when it completes. Concurrent puts are written together and share one sync.
 //
-// Kv keeps the place of each block, without the journal. After a crash, recovery scans each segment
-// from the position that Kv remembers. That position is never ahead of the index of blocks: Kv
-// folds rows in key order, and the index sorts before the segments' rows. Both are folded whenever
-// kUnsavedSegments were written, which bounds what a start has to scan.
+// Kv keeps the place of each block and the position up to which each segment is indexed. A put does
+// not wait for these rows, so a start scans the segments from their positions. A position is never
+// ahead of the index, because it is written in the same batch as a place or later.
 //
 // Each part has a header: segment_files.h, block_index.h, segment_writer.h, segment_reader.h,
 // segment_recovery.h, segment_watch.h, compaction.h, tiers.h, eviction.h.
@@ -25,7 +24,6 @@
 #include "store/block/compaction.h"
 #include "store/block/damaged_blocks.h"
 #include "store/block/eviction.h"
-#include "store/block/index_summary.h"
 #include "store/block/segment_files.h"
 #include "store/block/segment_options.h"
 #include "store/block/segment_reader.h"
@@ -40,14 +38,13 @@ class SegmentStore {
   SegmentStore(SegmentOptions options, Runtime runtime, Kv& kv);
 
   // Finds the segments and scans the parts that Kv does not know yet. `recovered` is called for
-  // each block found there: whether its other copies exist is no longer known. A `summary` that
-  // matches the files saves a scan of the index. Errors: kCorrupt, kIo, kNoSpace.
-  Task<Status> open(std::function<void(BlockKey)> recovered, const IndexSummary* summary = nullptr);
+  // each block found there: whether its other copies exist is no longer known. It scans the index
+  // unless the files match a checkpoint (saved_counts.h). Errors: kCorrupt, kIo, kNoSpace.
+  Task<Status> open(std::function<void(BlockKey)> recovered);
   // Completes the current writes. Later requests, such as those of other nodes that do not know
   // yet, get kUnavailable. REQUIRES: completed before the store is destroyed.
   Task<void> close();
-  // For the next open(). REQUIRES: closed. Errors: kUnavailable (a recount is due), those of Kv.
-  Task<Result<IndexSummary>> summarize(PartitionId partitions);
+  SavedCounts& saved() { return index_.saved(); }
 
   // Which blocks are here, which versions are refused, and what that takes.
   const BlockIndex& index() const { return index_; }
@@ -84,8 +81,8 @@ class SegmentStore {
                     RefusalTerm term = RefusalTerm::kPermanent) {
     return index_.drop(home, version, term);
   }
-  // Forgets blocks that belong to other nodes now. After a crash they may be back, which does no
-  // harm.
+  // Forgets blocks that belong to other nodes now. A scan of their segments may bring them back,
+  // which does no harm.
   Task<Status> forget(std::vector<BlockKey> keys) { return forget(std::move(keys), WriteBatch()); }
   // The same in one step with `batch`, and visible before it suspends.
   Task<Status> forget(std::vector<BlockKey> keys, WriteBatch batch) {

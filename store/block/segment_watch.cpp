@@ -19,7 +19,7 @@ constexpr size_t kSegmentsPerWatchPause = 2000, kWatchPausesMax = 12;
 Job SegmentWatch::job() {
   Job job;
   job.name = "segment-files";
-  job.pass = [this](Scope&) { return outcome_of(look_at_changes()); };
+  job.pass = [this](Scope& scope) { return pass(scope); };
   job.pause = [this] {
     const size_t pauses =
         std::min(1 + files_.all().size() / kSegmentsPerWatchPause, kWatchPausesMax);
@@ -28,6 +28,20 @@ Job SegmentWatch::job() {
   job.first_after = kWatchPause;
   job.warns = true;
   return job;
+}
+
+Task<Status> SegmentWatch::pass(Scope& scope) {
+  while (!files_.is_measured() && !scope.stop_requested()) {
+    CO_TRY_STATUS(co_await files_.measure_some(loop_, options_.segment_bytes));
+    if (!is_counted()) stamps_.clear();  // a listing finds a short file again, with its length
+  }
+  co_return co_await outcome_of(look_at_changes());
+}
+
+Status SegmentWatch::check_measured() const {
+  if (files_.is_measured()) return {};
+  return fail(ErrorCode::kUnavailable,
+              "the node is still checking its segment files after a start");
 }
 
 std::map<std::string, std::string> SegmentWatch::failed_dirs() const {
@@ -74,7 +88,7 @@ Task<Result<uint64_t>> SegmentWatch::look_into_dirs(Listing listing) {
     if (std::exchange(stamps_[dir].is_newly_lost, false) && is_usable(options_.dirs[dir]))
       files_.note_read_error(dir);
   }
-  Result<uint64_t> missing = co_await follow_changes(listing == Listing::kAll && uses_summary_);
+  Result<uint64_t> missing = co_await follow_changes(listing == Listing::kAll && uses_checkpoint_);
   looking_.release();
   co_return missing;
 }
@@ -119,7 +133,7 @@ Task<Result<uint64_t>> SegmentWatch::follow_changes(bool recounts) {
   if (is_counted() && !recounts) co_return 0;
   const uint64_t changes = files_.changes();
   CO_TRY(const uint64_t missing, co_await damaged_.report_missing());
-  uses_summary_ = false;
+  uses_checkpoint_ = false;
   if (changes == counted_) co_return 0;
   if (missing == 0) log_info("the set of segment files has changed; no blocks are missing");
   counted_ = changes, looks_since_change_ = 0;

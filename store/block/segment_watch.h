@@ -10,6 +10,7 @@
 #include <string>
 
 #include "base/async/jobs.h"
+#include "base/async/runtime.h"
 #include "store/block/damaged_blocks.h"
 #include "store/block/segment_files.h"
 #include "store/block/tiers.h"
@@ -19,15 +20,27 @@ namespace covey {
 class SegmentWatch {
  public:
   // Everything outlives it.
-  SegmentWatch(const SegmentOptions& options, Disk& disk, SegmentFiles& files,
+  SegmentWatch(const SegmentOptions& options, Runtime runtime, SegmentFiles& files,
                DamagedBlocks& damaged, const Tiers& tiers)
-      : options_(options), disk_(disk), files_(files), damaged_(damaged), tiers_(tiers) {}
+      : options_(options),
+        loop_(runtime.loop),
+        disk_(runtime.disk),
+        files_(files),
+        damaged_(damaged),
+        tiers_(tiers) {}
 
-  // The start has found the files, and has counted the index unless it used a summary.
-  void begin(bool used_summary) { counted_ = files_.changes(), uses_summary_ = used_summary; }
+  // The start has found the files, and has counted the index unless it used a checkpoint.
+  void begin(bool used_checkpoint) {
+    counted_ = files_.changes(), uses_checkpoint_ = used_checkpoint;
+  }
   // Until the next look(), which recounts so that an error in the counts cannot last for years.
-  bool uses_summary() const { return uses_summary_; }
+  bool uses_checkpoint() const { return uses_checkpoint_; }
   bool is_counted() const { return counted_ == files_.changes(); }
+  // Succeeds once the job has opened the files that the start has only listed. Until then the index
+  // may name blocks of a truncated file. Errors: kUnavailable.
+  Status check_measured() const;
+  // Whether a file is missing or too short.
+  bool lacks_files() const { return files_.missing_digest() != 0; }
   // Lists the data folders. If files went or came, it reports all blocks that are missing now, and
   // returns their number. A file that this node has no row of waits for the next start.
   // Errors: kCorrupt, kIo (of the index).
@@ -63,6 +76,7 @@ class SegmentWatch {
     bool is_lost = false,
          is_newly_lost = false;  // the last stamp was empty; and the one before was not
   };
+  Task<Status> pass(Scope& scope);
   Task<Result<uint64_t>> look_into_dirs(Listing listing);
   Task<bool> may_have_changed(size_t dir);
   Task<void> look_into(size_t dir);
@@ -70,6 +84,7 @@ class SegmentWatch {
   Task<Result<uint64_t>> follow_changes(bool recounts);
 
   const SegmentOptions& options_;
+  Loop& loop_;
   Disk& disk_;
   SegmentFiles& files_;
   DamagedBlocks& damaged_;
@@ -79,7 +94,7 @@ class SegmentWatch {
   uint64_t counted_ = 0;  // changes() when the index was last counted
   uint64_t looks_since_change_ = 0;
   Semaphore looking_{1};
-  bool uses_summary_ = false;
+  bool uses_checkpoint_ = false;
 };
 
 }  // namespace covey

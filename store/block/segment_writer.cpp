@@ -29,13 +29,11 @@ Task<Status> SegmentWriter::put(BlockKey key, BlockOwner owner, Blob payload, Wr
   CHECK(payload.size() <= kBlockBytesMax);
   if (failed_) co_return fail(ErrorCode::kIo, "the disk has failed");
   co_await kv_.load([&] { (void)index_.refused(key.id.version), (void)index_.has(key); });
-  CO_TRY_STATUS(co_await index_.fold_if_forgotten(key.id.version));
   CO_TRY_STATUS(index_.may_be_stored(key.id.version));
   if (waiting_.size() >= kWaitingMax)
     co_return fail(ErrorCode::kOverloaded, "too many blocks are waiting to be written to disk");
-  if (index_.has(key)) {  // sent twice: it is on the disk already
-    co_return batch.empty() ? Status() : kv_.write_unlogged(std::move(batch));
-  }
+  // Sent twice: it is on the disk already.
+  if (index_.has(key)) co_return kv_.write_deferred(std::move(batch));
   Pending pending{key, std::move(owner), std::move(payload), std::move(batch), false, {}, {}};
   pending.chunk_crcs = std::move(chunk_crcs);
   co_return co_await append(pending);
@@ -100,6 +98,7 @@ Task<void> SegmentWriter::write_groups() {
       waiting_.pop_front();
       Status ready = fail(ErrorCode::kIo, "the disk has failed");
       if (!failed_) ready = co_await active_.look_for_room();
+      note_active();
       if (ready.is(ErrorCode::kIo)) disk_failed(ready.error());
       asked->status = std::move(ready);
       asked->done.set();
@@ -121,6 +120,7 @@ Task<void> SegmentWriter::write_group(std::vector<Pending*> group) {
       const DiskWaits::Timer timer(options_.waits, active_.folder(), DiskWaits::Kind::kWrite);
       ready = co_await active_.ready(group[next]->payload.size(), group[next]->compacts);
     }
+    note_active();
     if (ready.is(ErrorCode::kIo)) disk_failed(ready.error());
     if (!ready) {
       for (; next < group.size(); ++next) {
@@ -175,31 +175,20 @@ Task<void> SegmentWriter::write_group(std::vector<Pending*> group) {
       co_await active_.close();
     } else if (!written) {
       disk_failed(written.error());
-    } else {
-      files_.at(active_.id()).end = end;
     }
     for (size_t i = first; i < next; ++i) {
-      group[i]->status = written ? written_at(*group[i], places[i - first]) : written;
+      // A crash may lose the rows of the later records, so the position must not pass them.
+      const bool is_last = i + 1 == next || SEEDED_BUG("block-position-early");
+      const uint64_t reached = is_last ? end : places[i + 1 - first].start;
+      group[i]->status = written ? written_at(*group[i], places[i - first], reached) : written;
     }
     for (size_t i = first; i < next; ++i) group[i]->done.set();
-    if (written) count_unsaved(end - begin);
   }
 }
 
-void SegmentWriter::count_unsaved(uint64_t bytes) {
-  unsaved_bytes_ += bytes;
-  if (saving_ || unsaved_bytes_ < kUnsavedSegments * options_.segment_bytes) return;
-  saving_ = true;
-  scope_.spawn(save_places());
-}
-
-Task<void> SegmentWriter::save_places() {
-  while (unsaved_bytes_ >= kUnsavedSegments * options_.segment_bytes) {
-    unsaved_bytes_ = 0;
-    Status saved = co_await kv_.fold();
-    if (!saved) log_debug("cannot save block locations: {}", to_string(saved.error()));
-  }
-  saving_ = false;
+void SegmentWriter::note_active() {
+  const Segment* segment = files_.find(active_.id());
+  if (segment && !segment->newest) index_.saved().note_newest(active_.id());
 }
 
 // Of a version that is refused only until its judge says more the blocks are kept.
@@ -210,28 +199,16 @@ Status SegmentWriter::still_here(const BlockKey& key) {
 }
 
 // The record is durable: from now on it is found.
-Status SegmentWriter::written_at(Pending& pending, const BlockPlace& place) {
+Status SegmentWriter::written_at(Pending& pending, const BlockPlace& place, uint64_t end) {
   Segment& segment = files_.at(place.segment);
   if (segment.file_bytes != Segment::kGrowing)
     return fail(ErrorCode::kIo, "the segment file disappeared during the write");
-  segment.used += place.record_bytes();
-  segment.written = clock_.now();
+  segment.end = end, segment.written = clock_.now();
+  index_.count_record(place), index_.saved().note_end(place.segment);
   ++files_.activity(segment.dir).accesses;
-  Status named =
-      pending.move ? still_here(pending.key) : index_.may_be_stored(pending.key.id.version);
-  if (!named) {  // dropped while it was written
-    index_.count_garbage(place);
-    // Recovery may look at it again: the next record remembers the position.
-    return named;
-  }
-  // Two may have brought the block at the same time: the record of the first is garbage now, as
-  // is the old one of a block that was moved.
-  auto before = index_.find(pending.key);
-  if (before && *before) index_.count_dead(pending.key, **before);
-  index_.count_live(pending.key, place);
-  BlockIndex::remember(pending.batch, pending.key, place);
-  files_.remember(pending.batch, place.segment);
-  return kv_.write_unlogged(std::move(pending.batch));
+  // It may have been dropped while it was written.
+  TRY_STATUS(pending.move ? still_here(pending.key) : index_.may_be_stored(pending.key.id.version));
+  return index_.add(pending.key, place, std::move(pending.batch));
 }
 
 void SegmentWriter::disk_failed(const Error& error) {

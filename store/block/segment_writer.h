@@ -61,11 +61,10 @@ class SegmentWriter {
   Task<void> write_groups();
   std::vector<Pending*> next_group();
   Task<void> write_group(std::vector<Pending*> group);
-  Status written_at(Pending& pending, const BlockPlace& place);
+  Status written_at(Pending& pending, const BlockPlace& place, uint64_t end);
   Status still_here(const BlockKey& key);
   void disk_failed(const Error& error);
-  void count_unsaved(uint64_t bytes);
-  Task<void> save_places();
+  void note_active();
 
   const SegmentOptions& options_;
   Clock& clock_;
@@ -75,8 +74,6 @@ class SegmentWriter {
   BlockIndex& index_;
   ActiveSegment& active_;
   std::deque<Pending*> waiting_;
-  uint64_t unsaved_bytes_ = 0;  // of segments: recovery would read them
-  bool saving_ = false;
   bool writing_ = false, failed_ = false, closed_ = false;
 };
 

@@ -4,6 +4,7 @@ namespace covey {
 
 Task<Result<std::string>> verify_copies(SegmentStore& segments, const Coverage& coverage,
                                         PartitionId home, std::vector<BlockId> ids) {
+  CO_TRY_STATUS(segments.watch().check_measured());
   const BlockIndex& index = segments.index();
   std::string answers;
   for (const BlockId& id : ids) {

@@ -9,7 +9,7 @@
 
 namespace covey {
 
-// Reads the copies here, which sets bad ones aside. Errors: kCorrupt, kIo.
+// Reads the copies here, which sets bad ones aside. Errors: kCorrupt, kIo, kUnavailable.
 Task<Result<std::string>> verify_copies(SegmentStore& segments, const Coverage& coverage,
                                         PartitionId home, std::vector<BlockId> ids);
 

@@ -1,5 +1,6 @@
 #include "store/meta/durability.h"
 
+#include <algorithm>
 #include <iterator>
 #include <utility>
 
@@ -8,8 +9,9 @@
 
 namespace covey {
 
-Durability::Durability(Loop& loop, std::function<void(const Error&)> on_failure)
-    : loop_(loop), on_failure_(std::move(on_failure)) {}
+Durability::Durability(Loop& loop, std::function<void()> on_wait,
+                       std::function<void(const Error&)> on_failure)
+    : loop_(loop), on_wait_(std::move(on_wait)), on_failure_(std::move(on_failure)) {}
 
 Durability::~Durability() {
   CHECK(waiters_.empty());
@@ -30,6 +32,7 @@ struct Durability::Awaiter {
 };
 
 Task<Status> Durability::wait(KvVersion version) {
+  if (version > std::max(wanted_, version_)) wanted_ = version, on_wait_();
   Awaiter awaiter{*this, version};
   co_await awaiter;
   if (version_ >= version) co_return Status();

@@ -19,8 +19,9 @@ namespace covey {
 
 class Durability {
  public:
-  // `on_failure` is called once, when the disk did.
-  Durability(Loop& loop, std::function<void(const Error&)> on_failure);
+  // `on_wait` is called when somebody begins to wait; `on_failure` once, when the disk has failed.
+  Durability(Loop& loop, std::function<void()> on_wait,
+             std::function<void(const Error&)> on_failure);
   // REQUIRES: nobody waits.
   ~Durability();
 
@@ -28,6 +29,8 @@ class Durability {
   void reached(KvVersion version) { version_ = version; }
   // Completes when everything up to `version` is durable. Errors: kIo.
   Task<Status> wait(KvVersion version);
+  // Whether somebody has asked for more than is durable.
+  bool is_wanted() const { return wanted_ > version_; }
   // Those who waited for what is durable by now go on, in a later turn of the loop.
   void wake_later();
 
@@ -46,8 +49,9 @@ class Durability {
   void wake();
 
   Loop& loop_;
+  std::function<void()> on_wait_;
   std::function<void(const Error&)> on_failure_;
-  KvVersion version_ = 0;
+  KvVersion version_ = 0, wanted_ = 0;
   std::optional<Error> error_;
   std::deque<Waiter> waiters_;  // by version
   bool wake_posted_ = false;

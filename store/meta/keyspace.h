@@ -52,6 +52,7 @@ enum class TableId : uint8_t {
   kCopyClasses = 0x46,   // store/erasure: home u16 BE, version id, holder -> owner, storage class
   kCache = 0x47,         // store/block: as kBlockIndex, of the blocks in a gateway's cache
   kExpiringRefusals = 0x48,  // store/block: segment id, home u16 BE, version id -> segment ids
+  kBlockCounts = 0x49,       // store/block: segment id or home u16 BE -> bytes (saved_counts.h)
   kNode =
       0x50,  // this node's own: boot epoch, adopted layout, what it remembers of peers' sequences
 };

@@ -140,8 +140,12 @@ class Kv {
   // Errors: kNoSpace, kOverloaded (too much waits for the disk), kTooLarge (a key, a value or the
   // batch): nothing was done. kIo: the process is ending, the outcome is unknown.
   virtual Task<Status> write(WriteBatch batch) = 0;
+  // As write(), but it causes no sync of its own: it becomes durable with the next batch that
+  // somebody waits for, or when many are deferred. A crash loses it only with all later batches.
+  // It is accepted while the disk is nearly full.
+  virtual Status write_deferred(WriteBatch batch) = 0;
   // Visible at once and as a whole, but durable only after the next fold: a crash may lose all or
-  // some of its rows. For data that can be found again (block locations, committed flags).
+  // some of its rows. For data that can be found again (committed flags, caches).
   virtual Status write_unlogged(WriteBatch batch) = 0;
   // The same for more rows than the tables in memory hold: folds first if they are full.
   Task<Status> write_bulk(WriteBatch batch);

@@ -5,6 +5,7 @@
 
 #include "base/core/check.h"
 #include "base/core/log.h"
+#include "base/core/seeded_bug.h"
 #include "store/meta/journal_recovery.h"
 
 namespace covey {
@@ -13,7 +14,9 @@ namespace {
 // How much above the table's bound the batches that free space may go.
 constexpr size_t kReserveTableBytes = 2 * kMiB;
 constexpr size_t kAllowanceBytes = 2 * kMiB;  // each time the disk is full
-constexpr size_t kTriedBytes = 4 * kKiB;      // as a put's row
+// The index rows of about 100 blocks, which is what a start may have to look for in the segments.
+constexpr size_t kDeferredBytesMax = 16 * kKiB;
+constexpr size_t kTriedBytes = 4 * kKiB;  // as a put's row
 
 size_t reserve_table_bytes(WriteBatch::Share share) {
   if (share < WriteBatch::Share::kRepair) return 0;
@@ -52,13 +55,16 @@ KvStore::KvStore(KvOptions options, Runtime runtime, FoldTarget& target)
       files_(runtime.disk, journal_options(options_)),
       journal_(runtime.rng, files_),
       relief_(runtime.loop, runtime.clock),
-      durability_(runtime.loop,
-                  [this](const Error& error) {
-                    relief_.post();
-                    if (options_.fatal) options_.fatal(error);
-                  }),
+      durability_(
+          runtime.loop, [this] { start_commit(); },
+          [this](const Error& error) {
+            relief_.post();
+            if (options_.fatal) options_.fatal(error);
+          }),
       upkeep_(runtime.loop, scope_, files_, durability_, relief_, options_.may_archive),
-      rows_(options_, runtime, scope_, target, files_, journal_, upkeep_, durability_, relief_),
+      log_(*this, runtime.rng),
+      rows_(options_, runtime, scope_, target, files_, journal_, upkeep_, durability_, relief_,
+            log_),
       room_(runtime.clock, scope_, target),
       small_(options_, scope_, target, files_, upkeep_),
       cold_(options_, runtime, scope_, target),
@@ -78,6 +84,7 @@ KvStore::~KvStore() {
 
 Task<Status> KvStore::open() {
   CO_TRY(std::optional<FoldPosition> position, target_.position());
+  CO_TRY_STATUS(log_.restore(position ? position->sequence : 0));
   JournalRecovery recovery(files_);
   CO_TRY_STATUS(co_await recovery.load(position));
   const std::vector<JournalFile>& found = files_.closed();
@@ -86,7 +93,8 @@ Task<Status> KvStore::open() {
       options_.folds_later ? options_.table_bytes_max / 16 * 15 : options_.fold_bytes;
   for (size_t i = 0; i < found.size(); ++i) {
     std::function<void(uint64_t, WriteBatch)> sink = [this](uint64_t sequence, WriteBatch batch) {
-      rows_.apply(std::move(batch), sequence);
+      if (SEEDED_BUG("changelog-replay-unlogged")) return rows_.apply(std::move(batch));
+      rows_.apply_journaled(std::move(batch), sequence);
     };
     CO_TRY_STATUS(co_await recovery.replay(i, std::move(sink)));
     if (rows_.bytes() < kept_bytes_max) continue;
@@ -110,7 +118,7 @@ Task<Status> KvStore::open() {
   if (options_.damage) *options_.damage = recovery.damage();
   CO_TRY_STATUS(co_await journal_.start(last));
   if (options_.folds_later && rows_.bytes() > 0) {
-    rows_.start_fold();
+    rows_.start_fold_if_due();
     upkeep_.start_refill();
     upkeep_.start_archiving();
     co_return Status();
@@ -132,7 +140,7 @@ std::unique_ptr<KvIterator> KvStore::scan(std::string begin, std::string end) {
 }
 
 // Decides before anything is visible: once admitted, a batch has its place in the journal.
-Status KvStore::admit(const WriteBatch& batch, size_t bytes) const {
+Status KvStore::admit(const WriteBatch& batch, size_t bytes, Sync sync) const {
   if (durability_.failed()) return durability_.error();
   // The commit would run after close() has waited for the last one.
   if (closing_) return fail(ErrorCode::kUnavailable, "the metadata store is closed");
@@ -147,11 +155,11 @@ Status KvStore::admit(const WriteBatch& batch, size_t bytes) const {
     return rows_.no_space()
                ? fail(ErrorCode::kNoSpace, "the metadata disk is full; free up space on it")
                : fail(ErrorCode::kOverloaded, "the disk cannot keep up with metadata writes");
-  bool roomy = share == Share::kAll ||
+  bool roomy = share == Share::kAll || sync == Sync::kDeferred ||
                (share == Share::kRepair ? target_.room_for_repair() : target_.roomy());
   if (!roomy) return fail(ErrorCode::kNoSpace, "the metadata disk is full; free up space on it");
   // A repair may take the last file: it is folded while there is room, which gives files back.
-  size_t spares_kept = share < Share::kRepair ? 1 : 0;
+  size_t spares_kept = share < Share::kRepair && sync == Sync::kNow ? 1 : 0;
   bool fits = queue_.padded() + journal_padded(bytes + kRecordHeaderBytes) + kJournalSectorBytes <=
               journal_.room();
   if (fits || files_.spares() > spares_kept) return {};
@@ -177,12 +185,26 @@ KvFull KvStore::full() {
 
 KvFull full_disk(Kv& kv) { return static_cast<KvStore&>(kv).full(); }
 
+ChangeLog& change_log_of(Kv& kv) { return static_cast<KvStore&>(kv).change_log(); }
+
 Task<Status> KvStore::write(WriteBatch batch) {
   if (batch.empty()) co_return Status();
-  CO_TRY_STATUS(check_batch(batch));
+  CO_TRY_STATUS(enqueue(std::move(batch), Sync::kNow));
+  co_return co_await durability_.wait(rows_.visible());
+}
+
+Status KvStore::write_deferred(WriteBatch batch) {
+  if (batch.empty()) return {};
+  TRY_STATUS(enqueue(std::move(batch), Sync::kDeferred));
+  start_commit();
+  return {};
+}
+
+Status KvStore::enqueue(WriteBatch batch, Sync sync) {
+  TRY_STATUS(check_batch(batch));
   // Per operation: kind and two varint lengths.
   size_t bytes = batch.bytes() + 16 * batch.ops().size() + 16;
-  Status admitted = admit(batch, bytes);
+  Status admitted = admit(batch, bytes, sync);
   if (admitted && allowance_used_ > 0 && target_.roomy() && files_.spares() > 1)
     allowance_used_ = 0;
   if (admitted.is(ErrorCode::kNoSpace) && batch.reserve_share() == WriteBatch::Share::kAllowance &&
@@ -193,15 +215,14 @@ Task<Status> KvStore::write(WriteBatch batch) {
   }
   if (!admitted) {
     refused();
-    co_return admitted;
+    return admitted;
   }
   small_.count(batch);
   const KvVersion version = rows_.visible() + 1;
   queue_.add(batch, version);
-  rows_.apply(std::move(batch), version);
-  start_commit();
+  rows_.apply_journaled(std::move(batch), version);
   rows_.start_fold_if_due();
-  co_return co_await durability_.wait(version);
+  return {};
 }
 
 Status KvStore::write_unlogged(WriteBatch batch) {
@@ -214,7 +235,7 @@ Status KvStore::write_unlogged(WriteBatch batch) {
                 "the metadata tables are full");
   }
   if (!closing_) small_.count(batch);
-  rows_.apply(std::move(batch), rows_.visible());
+  rows_.apply(std::move(batch));
   rows_.start_fold_if_due();
   return {};
 }
@@ -251,14 +272,20 @@ Task<Status> KvStore::durable(KvVersion version) {
   return durability_.wait(version);
 }
 
+bool KvStore::is_commit_due() const {
+  if (queue_.empty() || durability_.failed()) return false;
+  return durability_.is_wanted() || closing_ ||
+         queue_.bytes() >= std::min(kDeferredBytesMax, options_.waiting_bytes_max / 8);
+}
+
 void KvStore::start_commit() {
-  if (committing_ || queue_.empty() || durability_.failed()) return;
+  if (committing_ || !is_commit_due()) return;
   committing_ = true;
   scope_.spawn(commit_groups());
 }
 
 Task<void> KvStore::commit_groups() {
-  while (!queue_.empty() && !durability_.failed()) {
+  while (is_commit_due()) {
     GroupQueue::Group group = queue_.take();
     const size_t bytes = group.bytes();
     const KvVersion last = group.last();
@@ -308,6 +335,7 @@ void KvStore::tell_damage(const Error& error) {
 
 Task<void> KvStore::close() {
   closing_ = true;
+  start_commit();
   co_await folded_.close();
   co_await scope_.join();
   co_await rows_.folds_ended();

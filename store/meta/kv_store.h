@@ -1,10 +1,10 @@
 // KvStore: the Kv of store/meta. Writes go to the tables in memory and to the queue of the journal
-// at once; one commit at a time writes a group to the journal. Commits run only while there is
-// something to do.
+// at once; one commit at a time writes a group to the journal. Commits run only while somebody
+// waits for one, or many batches are deferred.
 //
 // Its parts: group_queue.h and durability.h (group commit), journal.h and journal_upkeep.h,
 // unfolded_rows.h (tables and folding), relief.h and room_watch.h (a slow or full disk),
-// cold_reads.h (rows that are not in memory), folded_reads.h (snapshots and checks).
+// cold_reads.h (rows that are not in memory), folded_reads.h (snapshots and checks), change_log.h.
 #pragma once
 
 #include <cstdint>
@@ -44,6 +44,7 @@ class KvStore : public Kv {
     return cold_.missed_by(look_ups).empty();
   }
   Task<Status> write(WriteBatch batch) override;
+  Status write_deferred(WriteBatch batch) override;
   Status write_unlogged(WriteBatch batch) override;
   bool busy() const override;
   Task<void> relief(TimePoint deadline) override;
@@ -59,12 +60,16 @@ class KvStore : public Kv {
   Task<Status> verify(uint64_t bytes_per_second) override;
   KvJournalState journal_state() const override;
   Task<void> close() override;
+  ChangeLog& change_log() { return log_; }
 
  private:
   Task<bool> run_loaded(std::function<void()> look_ups, TimePoint deadline) override {
     return cold_.load(std::move(look_ups), deadline);
   }
-  Status admit(const WriteBatch& batch, size_t bytes) const;
+  enum class Sync : uint8_t { kNow, kDeferred };
+  Status admit(const WriteBatch& batch, size_t bytes, Sync sync = Sync::kNow) const;
+  Status enqueue(WriteBatch batch, Sync sync);
+  bool is_commit_due() const;
   void refused();
   void start_commit();
   Task<void> commit_groups();
@@ -79,6 +84,7 @@ class KvStore : public Kv {
   Relief relief_;
   Durability durability_;
   JournalUpkeep upkeep_;
+  ChangeLog log_;
   UnfoldedRows rows_;
   RoomWatch room_;
   SmallStart small_;

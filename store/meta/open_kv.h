@@ -44,7 +44,7 @@ struct KvOptions {
   bool check = false;
   // Instead, its pages are checked as they are read, until verify() has passed (lmdb_paths.h).
   bool check_as_read = false;
-  // The store serves before it has folded what it replayed. Each row may need a page from the disk.
+  // The replayed rows stay in memory until a fold is due. Each may need a page from the disk.
   bool folds_later = false;
   // Most of the reserves for a full disk are made only when the store begins to fill.
   bool begins_small = false;

@@ -68,12 +68,18 @@ constexpr TableTraits traits_of(TableId table) {
     case TableId::kGarbage:
     case TableId::kHints:
     case TableId::kChangeLog:
+    case TableId::kBlockCounts:
     case TableId::kSeals:
     case TableId::kConflicts:
     case TableId::kControl:
     case TableId::kNode: return {.exists = true};
   }
   return {};
+}
+
+// Whether replicas compare the table's rows: registers, whose ids come first, and fences.
+constexpr bool is_replicated(TableId table) {
+  return (table >= TableId::kHeads && table < TableId::kAttachments) || table == TableId::kFences;
 }
 
 // The tables whose traits `kWanted` accepts, in the order of their ids.

@@ -15,7 +15,8 @@ constexpr Duration kFoldRetryEvery = std::chrono::seconds(2);  // while the disk
 
 UnfoldedRows::UnfoldedRows(const KvOptions& options, Runtime runtime, Scope& scope,
                            FoldTarget& target, JournalFiles& files, Journal& journal,
-                           JournalUpkeep& upkeep, Durability& durability, Relief& relief)
+                           JournalUpkeep& upkeep, Durability& durability, Relief& relief,
+                           ChangeLog& log)
     : options_(options),
       runtime_(runtime),
       scope_(scope),
@@ -24,7 +25,8 @@ UnfoldedRows::UnfoldedRows(const KvOptions& options, Runtime runtime, Scope& sco
       journal_(journal),
       upkeep_(upkeep),
       durability_(durability),
-      relief_(relief) {}
+      relief_(relief),
+      log_(log) {}
 
 Result<std::optional<KvValue>> UnfoldedRows::get(std::string_view key) {
   const MemRow* row = active_->find(key);
@@ -43,15 +45,27 @@ std::unique_ptr<KvIterator> UnfoldedRows::scan(std::string begin, std::string en
                                          std::move(end), erased_passed_);
 }
 
-void UnfoldedRows::apply(WriteBatch batch, KvVersion version) {
+void UnfoldedRows::apply_journaled(WriteBatch batch, KvVersion version) {
   visible_ = version;
+  WriteBatch pages;
+  log_.follow(batch, pages);
+  apply(std::move(batch)), apply(std::move(pages));
+}
+
+void UnfoldedRows::apply(WriteBatch batch) {
   for (WriteBatch::Op& op : batch.ops())
-    active_->set(std::move(op.key), std::move(op.value), version);
+    active_->set(std::move(op.key), std::move(op.value), visible_);
+}
+
+std::shared_ptr<const MemTable> UnfoldedRows::freeze(uint64_t sequence) {
+  WriteBatch logs;
+  log_.save(sequence, logs);
+  apply(std::move(logs));
+  return std::exchange(active_, std::make_shared<MemTable>());
 }
 
 Task<Status> UnfoldedRows::fold_replayed(FoldPosition covered) {
-  std::shared_ptr<const MemTable> table = std::exchange(active_, std::make_shared<MemTable>());
-  return target_.fold(std::move(table), covered);
+  return target_.fold(freeze(covered.sequence), covered);
 }
 
 void UnfoldedRows::start_fold_if_due() {
@@ -88,7 +102,7 @@ Task<void> UnfoldedRows::fold_in_background() {
 
 Task<Status> UnfoldedRows::fold_once() {
   if (!folding_) {
-    folding_ = std::exchange(active_, std::make_shared<MemTable>());
+    folding_ = freeze(visible_);
     position_ = {visible_, journal_.generation()};
   }
   // LMDB never runs ahead of the journal.

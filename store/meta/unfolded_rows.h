@@ -12,6 +12,7 @@
 
 #include "base/async/event.h"
 #include "base/async/runtime.h"
+#include "store/meta/change_log.h"
 #include "store/meta/durability.h"
 #include "store/meta/fold_target.h"
 #include "store/meta/journal.h"
@@ -27,15 +28,16 @@ class UnfoldedRows {
  public:
   UnfoldedRows(const KvOptions& options, Runtime runtime, Scope& scope, FoldTarget& target,
                JournalFiles& files, Journal& journal, JournalUpkeep& upkeep, Durability& durability,
-               Relief& relief);
+               Relief& relief, ChangeLog& log);
 
   // As the functions of Kv with these names.
   Result<std::optional<KvValue>> get(std::string_view key);
   std::unique_ptr<KvIterator> scan(std::string begin, std::string end);
   KvVersion visible() const { return visible_; }
 
-  // Makes the batch visible. `version`: the next one, or the last one if the batch is not logged.
-  void apply(WriteBatch batch, KvVersion version);
+  // Make a batch visible. `version`: the next one.
+  void apply_journaled(WriteBatch batch, KvVersion version);
+  void apply(WriteBatch batch);
   size_t bytes() const { return active_->bytes() + (folding_ ? folding_->bytes() : 0); }
 
   // ---- Folding
@@ -58,6 +60,7 @@ class UnfoldedRows {
   bool no_space() const { return no_space_; }  // the target could not grow
 
  private:
+  std::shared_ptr<const MemTable> freeze(uint64_t sequence);
   Task<void> fold_in_background();
 
   const KvOptions& options_;
@@ -69,6 +72,7 @@ class UnfoldedRows {
   JournalUpkeep& upkeep_;
   Durability& durability_;
   Relief& relief_;
+  ChangeLog& log_;
   KvVersion visible_ = 0;
   std::shared_ptr<MemTable> active_ = std::make_shared<MemTable>();
   // Null: none, else being folded or (disk full) to be tried again.

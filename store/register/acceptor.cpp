@@ -67,9 +67,7 @@ Result<PartitionState> Acceptor::partition(PartitionId partition, KvVersion& aft
   return decode_partition_state(stored->bytes);
 }
 
-static void put_fence(PartitionId partition, const Fence& fence, WriteBatch& batch,
-                      ChangeLog& log) {
-  log.add(TableId::kFences, partition, fence.bucket.view());
+static void put_fence(PartitionId partition, const Fence& fence, WriteBatch& batch) {
   std::string value;
   Writer w(value);
   w.u8(1);  // format
@@ -188,7 +186,6 @@ void Acceptor::replaced(const RegisterKey& key, std::string_view store_key, cons
   // The ranks of a key only rise.
   CHECK(!old || old->rank < fresh.rank || SEEDED_BUG("sync-merge-lower-rank"));
   if (!SEEDED_BUG("register-dead-run-kept")) dead_runs_.written(store_key);
-  changes_.log().add(key.table, key.partition, key.key);
   if (fresh.tombstone) changes_.add_tombstone(key.partition);
   if (is_of_streams(key.table)) return positions_.replaced(key, old, fresh, batch);
   const RegisterTable* table = tables_.find(key.table);
@@ -257,7 +254,7 @@ Acceptor::Outcome Acceptor::accept(const RegisterKey& key, const Entry& entry,
   }
   // A change of the bucket may have stopped before its fences were raised. No write under the old
   // settings may follow one under the new.
-  if (raises_fence) put_fence(key.partition, fence, out.batch, changes_.log());
+  if (raises_fence) put_fence(key.partition, fence, out.batch);
   for (const Attachment& row : attachments)
     out.batch.put(attachment_store_key(key.partition, row.owner, row.suffix),
                   std::string(row.value.view()));
@@ -395,7 +392,7 @@ Acceptor::Outcome Acceptor::fence(PartitionId id, const Fence& fence) {
     return std::move(*refused);
   }
   Outcome out;
-  put_fence(id, fence, out.batch, changes_.log());
+  put_fence(id, fence, out.batch);
   out.batch.use_reserve();  // completes a change of the bucket, which a full disk allows
   changes_.add(id);
   return out;
@@ -462,8 +459,6 @@ Result<Merged> Acceptor::merge(const RegisterKey& key, const Entry& entry,
   if (merged == Merged::kTaken) {
     replaced(key, store_key, stored ? &old : nullptr, entry, batch);
     history_.took(key.partition, state.promised, store_key, at, entry.rank);
-  } else if (!attachments.empty()) {  // a manifest names blocks that have not been checked
-    changes_.log().add(key.table, key.partition, key.key);
   }
   for (const Attachment& row : attachments)
     batch.put(attachment_store_key(key.partition, row.owner, row.suffix),

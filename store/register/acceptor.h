@@ -44,9 +44,8 @@ enum class Merged : uint8_t {
 
 class Acceptor {
  public:
-  // `random`: as for ChangeLog.
-  Acceptor(Kv& kv, const TableSet& tables, uint64_t random = 0)
-      : kv_(kv), tables_(tables), changes_(kv, random), usage_(kv, tables), positions_(kv) {}
+  Acceptor(Kv& kv, const TableSet& tables)
+      : kv_(kv), tables_(tables), usage_(kv, tables), positions_(kv) {}
 
   // The caller writes `batch` at once (no suspension in between, so that steps see one another),
   // or, if it is empty, awaits durable(after); then it sends the reply.

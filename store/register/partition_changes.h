@@ -1,19 +1,16 @@
 // PartitionChanges: counts what was done to each partition's rows since this process started.
-// Equal counts mean unchanged rows. Its log says which rows have changed.
+// Equal counts mean unchanged rows.
 #pragma once
 
 #include <cstdint>
 #include <vector>
 
-#include "store/register/change_log.h"
+#include "base/core/ids.h"
 
 namespace covey {
 
 class PartitionChanges {
  public:
-  PartitionChanges(Kv& kv, uint64_t random) : log_(kv, random) {}
-
-  ChangeLog& log() { return log_; }
   uint64_t of(PartitionId partition) const {
     return partition < counts_.size() ? counts_[partition].all : 0;
   }
@@ -33,7 +30,6 @@ class PartitionChanges {
   }
 
   std::vector<Counts> counts_;
-  ChangeLog log_;
 };
 
 }  // namespace covey

@@ -34,7 +34,7 @@ class Replica {
         placement_(placement),
         holdings_(holdings),
         grants_(grants),
-        acceptor_(kv, tables, runtime.rng.next()) {}
+        acceptor_(kv, tables) {}
 
   // What another node asks. A promise to it ends what this node holds. Completes when what the
   // reply reports is durable.

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "base/core/human.h"
+#include "store/sync/due_time.h"
 
 namespace covey {
 namespace {
@@ -109,7 +110,15 @@ Task<Status> Audit::pass(Scope& scope) {
 
 Task<Status> Audit::compare(PartitionId partition, WorkBudget& budget) {
   State& state = states_[partition];
-  state.due = deps_.runtime.clock.after(deps_.shortest_pause);  // if it fails
+  Clock& clock = deps_.runtime.clock;
+  const std::string name = fmt::format("audit/{}", partition);
+  const Duration pause = stretch(deps_.shortest_pause);
+  if (!state.due) {
+    const Duration left = co_await time_until_due(deps_.kv, clock, name, pause);
+    state.due = clock.after(left);
+    if (left > Duration(0)) co_return Status();
+  }
+  state.due = clock.after(deps_.shortest_pause);  // if it fails
   std::optional<RowComparison> comparison;
   const std::function<Task<Result<RowSyncReport>>()> rows = [&] {
     return deps_.rows.catch_up(partition, deps_.runtime.clock.after(kAuditRowsTurn), &comparison);
@@ -123,7 +132,8 @@ Task<Status> Audit::compare(PartitionId partition, WorkBudget& budget) {
     return deps_.blocks.catch_up(partition, deps_.runtime.clock.after(kBlocksTurn));
   };
   CO_TRY_STATUS(co_await outcome_of(in_turns(budget, blocks)));
-  state.due = deps_.runtime.clock.after(stretch(deps_.shortest_pause));
+  state.due = clock.after(pause);
+  if (pause > deps_.shortest_pause) save_due_time(deps_.kv, clock, name, pause);
   state.collections_owed = kWalksToCollect;
   co_return Status();
 }

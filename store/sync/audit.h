@@ -20,13 +20,14 @@ class Audit {
  public:
   struct Deps {  // everything outlives the audit
     Runtime runtime;
+    Kv& kv;
     const Topology& topology;
     const PartitionChanges& changes;
     RowSync& rows;
     BlockRepair& blocks;
     const Resync& resync;
     Duration collection_pause;
-    Duration shortest_pause;  // also from the start to the first audit
+    Duration shortest_pause;  // also the least from the start to the first audit
   };
   explicit Audit(Deps deps) : deps_(deps), started_(deps.runtime.clock.now()) {}
 

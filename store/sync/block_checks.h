@@ -6,8 +6,8 @@
 // replicas has every acknowledged block, or both other blocks of its pair. That holds
 // with an arbiter, too, which drops only what all data nodes have.
 //
-// After a start no partition is complete. One that was complete at a clean stop only needs a check
-// of what has changed since (changed_blocks.h).
+// After a start no partition is complete. One that was complete at the checkpoint only needs a
+// check of what has changed since (changed_blocks.h).
 //
 // Loop thread only.
 #pragma once
@@ -40,7 +40,7 @@ class BlockChecks {
   void note(PartitionId partition, Losses began, bool lacking, const Status& done);
   // The same of an arbiter. It says nothing once this node has to keep the blocks.
   void note_as_arbiter(PartitionId partition, bool lacking);
-  // The partition is complete up to its cursor, as after a clean stop. Later rows need a check.
+  // The partition is complete up to its cursor, as after a start. Later rows need a check.
   void inherit(PartitionId partition) {
     checks_[partition] = {State::kInherited, losses(partition), ""};
   }

@@ -39,6 +39,9 @@ Task<Status> ChangedBlocks::check_changes(PartitionId partition, TimePoint deadl
                                           TimePoint since) {
   const NodeId self = topology_.self();
   const uint32_t epoch = topology_.layout()->epoch;
+  // A start resumes from the saved cursor, so the entries of a pass are released by the next one.
+  if (!progress_.contains(partition))
+    log_.subscribe(partition, self, cursors_.get(partition, self));
   Progress at{clock_.now(), log_.end(partition), {{}, cursors_.get(partition, self)}};
   if (auto paused = progress_.extract(partition); paused && paused.mapped().began >= since)
     at = std::move(paused.mapped());
@@ -54,7 +57,6 @@ Task<Status> ChangedBlocks::check_changes(PartitionId partition, TimePoint deadl
       co_return checked;
     }
     cursors_.set(partition, self, epoch, at.page.next);
-    log_.subscribe(partition, self, at.page.next);
   }
   if (has_cursor(partition)) repair_.checks().confirm(partition);
   co_return Status();

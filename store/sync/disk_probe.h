@@ -35,6 +35,8 @@ class DiskProbe {
   // Succeeds when all disks have passed a sample that began at `since` or later. Concurrent callers
   // share one. Errors: kUnavailable, with a message for people.
   Task<Status> confirm(TimePoint since, TimePoint deadline);
+  // As SegmentWatch::check_measured.
+  Status check_measured() const { return segments_.watch().check_measured(); }
   bool trusts_disks() const { return passed_once_ && doubt().empty(); }
   // What has made the disks untrustworthy; empty: nothing.
   std::string doubt() const;

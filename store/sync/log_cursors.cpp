@@ -45,18 +45,28 @@ std::vector<PartitionId> LogCursors::partitions(const NodeId& node) const {
   return found;
 }
 
-void LogCursors::save(Writer& record) const {
-  record.u32(epoch_), record.varint(cursors_.size());
-  for (const auto& [log, position] : cursors_)
-    record.varint(log.first), record.raw(log.second.view()), record.bytes(position.encode());
+std::map<PartitionId, std::string> LogCursors::save(
+    const std::function<bool(PartitionId)>& has_blocks) const {
+  std::map<PartitionId, std::string> rows;
+  for (const auto& [log, position] : cursors_) {
+    if (log.second == topology_.self() && !has_blocks(log.first)) continue;
+    std::string& row = rows[log.first];
+    Writer writer(row);
+    if (row.empty()) writer.u32(epoch_);
+    writer.raw(log.second.view()), writer.bytes(position.encode());
+  }
+  return rows;
 }
 
-void LogCursors::restore(Reader& record) {
-  epoch_ = record.u32();
-  for (uint64_t count = record.varint(); count > 0 && record.ok(); --count) {
-    const auto partition = static_cast<PartitionId>(record.varint());
-    const NodeId node = NodeId::from_bytes(record.raw(NodeId::kSize)).value_or(NodeId());
-    cursors_[{partition, node}] = LogPosition::decode(record.bytes());
+void LogCursors::restore(PartitionId partition, std::string_view saved) {
+  Reader reader(saved);
+  const uint32_t epoch = reader.u32();
+  // A crash may have interrupted the first save in a new epoch.
+  if (epoch < epoch_) return;
+  if (std::exchange(epoch_, epoch) != epoch) cursors_.clear();
+  while (reader.ok() && !reader.done()) {
+    const NodeId node = NodeId::from_bytes(reader.raw(NodeId::kSize)).value_or(NodeId());
+    cursors_[{partition, node}] = LogPosition::decode(reader.bytes());
   }
 }
 

@@ -8,11 +8,13 @@
 // Loop thread only.
 #pragma once
 
+#include <functional>
 #include <map>
+#include <string>
 #include <utility>
 
 #include "gossip/ring/topology.h"
-#include "store/register/change_log.h"
+#include "store/meta/change_log.h"
 
 namespace covey {
 
@@ -29,9 +31,10 @@ class LogCursors {
   // Those with a cursor in the node's log, of whatever epoch.
   std::vector<PartitionId> partitions(const NodeId& node) const;
 
-  // For the stop record.
-  void save(Writer& record) const;
-  void restore(Reader& record);
+  // The cursors of each partition that has any. That in this node's own log is left out unless the
+  // partition `has_blocks` up to it.
+  std::map<PartitionId, std::string> save(const std::function<bool(PartitionId)>& has_blocks) const;
+  void restore(PartitionId partition, std::string_view saved);
 
  private:
   const Topology& topology_;

@@ -10,6 +10,7 @@
 #include "store/meta/refused.h"
 #include "store/objects/tables/keys.h"
 #include "store/register/entry.h"
+#include "store/sync/due_time.h"
 
 namespace covey {
 namespace {
@@ -98,11 +99,10 @@ Job Orphans::job(std::function<Duration(Duration)> stretch) {
   };
   Job job;
   job.name = "orphans";
-  job.pass = [this](Scope& scope) { return pass(scope); };
-  job.pause = [this, until_next, stretch = std::move(stretch)] {
-    const Duration more = stretch(settings_.pause) - settings_.pause;
-    return until_next() + (follows_up_ ? std::min(more, settings_.min_age) : more);
+  job.pass = [this, stretch = std::move(stretch)](Scope& scope) {
+    return pass_if_due(scope, stretch(settings_.pause) - settings_.pause);
   };
+  job.pause = [this, until_next] { return until_next() + extra_pause_; };
   job.first_after = until_next();
   job.progress = [this] {
     JobProgress progress;
@@ -111,6 +111,19 @@ Job Orphans::job(std::function<Duration(Duration)> stretch) {
     return progress;
   };
   return job;
+}
+
+Task<Status> Orphans::pass_if_due(Scope& scope, Duration extra_pause) {
+  constexpr std::string_view kScan = "orphans";
+  if (!std::exchange(has_begun_, true)) {
+    extra_pause_ = co_await time_until_due(kv_, runtime_.clock, std::string(kScan), extra_pause);
+    if (extra_pause_ > Duration(0)) co_return Status();
+  }
+  Status done = co_await pass(scope);
+  extra_pause_ = follows_up_ ? std::min(extra_pause, settings_.min_age) : extra_pause;
+  if (extra_pause > Duration(0) && !scope.stop_requested())
+    save_due_time(kv_, runtime_.clock, kScan, extra_pause_);
+  co_return done;
 }
 
 Task<Status> Orphans::pass(Scope& scope) {

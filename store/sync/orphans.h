@@ -75,6 +75,8 @@ class Orphans final : public PeerHandler {
   static std::string encode(const Question& question);
   static Result<Question> decode(std::string_view bytes);
 
+  // `extra_pause`: what the size of the node adds to the time between two passes.
+  Task<Status> pass_if_due(Scope& scope, Duration extra_pause);
   Task<Status> pass(Scope& scope);
   // Old versions here that no row here names, and those this node has refused and not dropped.
   Task<Result<Suspects>> suspects(PartitionId home);
@@ -106,6 +108,8 @@ class Orphans final : public PeerHandler {
   OrphanSearch search_;
   std::map<PartitionId, std::set<VersionId>> own_;  // refusals for this node as judge, not final
   bool own_found_ = false;
+  Duration extra_pause_{0};  // before the next pass
+  bool has_begun_ = false;
   bool follows_up_ = false;                      // the next pass does
   std::map<NodeId, std::weak_ptr<Look>> looks_;  // the latest for each judge
   std::optional<PartitionId> at_;                // under way

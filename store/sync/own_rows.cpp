@@ -79,9 +79,9 @@ Result<OwnRows::Marks> OwnRows::marks_at(PartitionId partition, const std::set<s
 Result<SyncReply> OwnRows::changes(const SyncRequest& request) const {
   constexpr size_t kRowsMax = 128;  // each may cost a seek
   const LogPosition to = LogPosition::decode(request.to);
-  TRY(const ChangeLog::Page page, registers_.acceptor().changes().log().read(
-                                      request.partition, LogPosition::decode(request.behind), to,
-                                      std::min(kRowsMax, sizes.page_rows)));
+  TRY(const ChangeLog::Page page,
+      change_log_of(kv_).read(request.partition, LogPosition::decode(request.behind), to,
+                              std::min(kRowsMax, sizes.page_rows)));
   TRY(Marks found, marks_at(request.partition, page.places, false));
   SyncReply reply;
   reply.marks = std::move(found.rows);

@@ -120,6 +120,7 @@ Task<Status> Resync::look(Scope& scope) {
   co_await compare_roots();
   co_await check_resting();
   co_await trim_logs();
+  if (save_checkpoint && topology_.layout()) (void)co_await save_checkpoint();
   if (topology_.has_distances() && next_due(false)) co_await registers_.acceptor().usage().load();
   if (scope.stop_requested()) co_return Status();
   while (running_ < settings_.at_once && next_due(false)) {
@@ -222,9 +223,25 @@ void Resync::follow_time() {
   }
 }
 
+// A partition that has become large gets its logs soon. Without them a crash costs a full
+// comparison.
+Task<void> Resync::follow_growth() {
+  std::vector<PartitionId> changed;
+  for (const auto& [partition, state] : states_)
+    if (state.size < settings_.large_from && !state.pass &&
+        registers_.replica().changes(partition) != state.changes)
+      changed.push_back(partition);
+  for (const PartitionId partition : changed) {
+    const uint64_t size = co_await kv_.read([&] { return size_of(partition); });
+    const auto state = states_.find(partition);
+    if (state != states_.end() && size >= settings_.large_from) state->second.due = true;
+  }
+}
+
 Task<void> Resync::trim_logs() {
   if (runtime_.clock.now() - logs_trimmed_ < settings_.every / kLogReadsPerPause) co_return;
-  ChangeLog& log = registers_.acceptor().changes().log();
+  co_await follow_growth();
+  ChangeLog& log = change_log_of(kv_);
   const std::vector<PartitionId> partitions = log.partitions();
   for (const PartitionId partition : partitions) {
     const uint64_t size = co_await kv_.read([&] { return size_of(partition); });
@@ -359,6 +376,7 @@ Task<void> Resync::worker(bool only_empty) {
     if (!partition) break;
     states_[*partition].running = true;
     co_await work(*partition);
+    if (save_checkpoint) (void)co_await save_checkpoint();
   }
   --(only_empty ? running_empty_ : running_);
 }

@@ -59,6 +59,9 @@ class Resync {
   std::function<uint64_t(PartitionId)> block_bytes;
   // Whether this node has the blocks of the partition. If not, they are fetched again and again.
   std::function<bool(PartitionId)> has_all_blocks;
+  // Called at each tick, and after each turn on a partition, so that the next turn releases only
+  // log entries that a start would not need.
+  std::function<Task<Status>()> save_checkpoint;
   ChangedBlocks* changed_blocks = nullptr;  // replaces catch_up_blocks in large partitions
 
   // Segment files went or came back, perhaps with blocks of partitions that this node has left.
@@ -124,6 +127,7 @@ class Resync {
   using SameRoots = std::map<PartitionId, std::vector<NodeId>>;
   Task<SameRoots> same_roots(std::vector<PartitionId> partitions, Compare what);
   Task<void> trim_logs();
+  Task<void> follow_growth();
   uint64_t size_of(PartitionId partition) const;
   Task<void> check_resting();
   Task<void> compare_roots();

@@ -5,7 +5,7 @@ namespace covey {
 RowSync::RowSync(Runtime runtime, Kv& kv, RegisterService& registers, const Topology& topology,
                  Peers& peers)
     : topology_(topology),
-      log_(registers.acceptor().changes().log()),
+      log_(change_log_of(kv)),
       peers_(runtime, topology, peers),
       own_(kv, registers),
       roots_(runtime.loop, registers, own_),

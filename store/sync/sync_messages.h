@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "base/core/result.h"
-#include "store/register/change_log.h"
+#include "store/meta/change_log.h"
 #include "store/register/entry.h"
 #include "store/register/registers.h"
 #include "store/sync/merkle.h"

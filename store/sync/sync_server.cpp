@@ -65,7 +65,7 @@ Task<Result<SyncReply>> SyncServer::answer_roots(SyncRequest request) {
 }
 
 Result<SyncReply> SyncServer::answer_log(const NodeId& from, const SyncRequest& request) {
-  ChangeLog& log = registers_.acceptor().changes().log();
+  ChangeLog& log = change_log_of(kv_);
   SyncReply reply;
   for (const PartitionId partition : request.partitions)
     reply.roots.push_back(log.end(partition).hash());

@@ -14,6 +14,7 @@
 #include "gossip/ring/topology.h"
 #include "proto/rows.pb.h"
 #include "store/block/block_index.h"
+#include "store/meta/node_rows.h"
 #include "store/objects/tables/keys.h"
 #include "store/register/usage.h"
 
@@ -113,6 +114,7 @@ class SparseNode {
   }
 
   Task<Status> add_segments() {
+    batch_.erase(node_row_key(kCheckpointRow));  // its counts lack these blocks
     for (uint32_t first = 0; first < objects_; first += kObjectsPerSegment) {
       const uint64_t id = segment_of(first), count = std::min(kObjectsPerSegment, objects_ - first);
       Segment& segment = files_.add(id);

@@ -2,38 +2,70 @@
    reports "caught up", the reader must have every row that the source had when the comparison began. */
 #define KEYS 2
 #define WRITES 3
-#define EVENTS 3
+#define EVENTS 2
 
-byte source[KEYS], copy[KEYS], writes;
+/* The source. Its journal has the keys of writes 1 to `writes`, and a power cut keeps those up to `synced`. */
+byte source[KEYS], journal[WRITES], writes, synced;
 byte entries[WRITES], log_id = 1, first, last; /* the log holds entries[first .. last) */
-byte cursor_id, cursor;
-byte record_id, record_first, record_last;     /* the source's stop record; id 0: none */
-byte ids = 1, epoch, events;
+byte folded;                                   /* the journal is replayed from here */
+byte saved_id = 1, saved_last, saved_at;       /* the log, as the fold at `saved_at` has saved it */
+/* The reader, and what its journal has synced. */
+byte copy[KEYS], cursor_id, cursor, kept[KEYS], kept_id, kept_cursor;
+byte ids = 1, epoch, events, i;
 bool missed;
 
-inline write(key) { writes++; source[key] = writes; entries[last] = key; last++ }
+inline write(key) { journal[writes] = key; writes++; source[key] = writes; entries[last] = key; last++ }
+
+inline start_source() {
+  writes = synced; source[0] = 0; source[1] = 0;
+  for (i : 1 .. writes) { source[journal[i - 1]] = i }
+  if
+#ifdef BUG_ANY_FOLD
+  :: saved_id != 0 ->
+#else
+  :: saved_at == folded ->
+#endif
+     log_id = saved_id; last = saved_last;
+#ifndef BUG_REPLAY_UNLOGGED
+     for (i : folded + 1 .. writes) { entries[last] = journal[i - 1]; last++ }
+#endif
+  :: else -> ids++; log_id = ids; first = 0; last = 0
+  fi;
+  i = 0
+}
 
 active proctype Source() {
   do
   :: d_step { writes < WRITES -> write(0) }
   :: d_step { writes < WRITES -> write(1) }
+  :: d_step { synced < writes -> synced++ }
   :: d_step { first < last -> first++ } /* at any time, whatever the reader still needs */
-  :: d_step { events < EVENTS -> events++; /* a clean stop and the next start */
-       record_id = log_id; record_first = first; record_last = last }
-  :: d_step { events < EVENTS -> events++; /* a crash */
-       ids++; log_id = ids; first = 0; last = 0;
-#ifdef BUG_RECORD_REUSED
-       if :: record_id != 0 -> log_id = record_id; first = record_first; last = record_last :: else fi
+  :: d_step { folded < writes -> /* a fold waits for the journal */
+       synced = writes; folded = writes; saved_id = log_id; saved_last = last; saved_at = writes }
+  :: d_step { events < EVENTS -> events++; start_source() } /* a power cut */
+  :: d_step { events < EVENTS -> events++; /* an older release runs, and folds without saving the log */
+       folded = synced; start_source() }
+  :: d_step { kept[0] = copy[0]; kept[1] = copy[1]; kept_id = cursor_id; kept_cursor = cursor }
+#ifdef BUG_CURSOR_BEFORE_ROWS
+  :: d_step { kept_id = cursor_id; kept_cursor = cursor }
 #endif
-     }
+  :: d_step { events < EVENTS -> events++; /* the reader loses power */
+       epoch++; copy[0] = kept[0]; copy[1] = kept[1]; cursor_id = kept_id; cursor = kept_cursor }
   :: d_step { events < EVENTS -> events++; /* the reader loses the partition, and gets it back empty */
-       epoch++; copy[0] = 0; copy[1] = 0;
+       epoch++; copy[0] = 0; copy[1] = 0; kept[0] = 0; kept[1] = 0;
 #ifndef BUG_ANY_TENURE
-       cursor_id = 0
+       cursor_id = 0; kept_id = 0
 #endif
      }
   od
 }
+
+/* The source answers only with what is durable. */
+#ifdef BUG_UNSYNCED_ANSWER
+#define ANSWER skip
+#else
+#define ANSWER synced = writes
+#endif
 
 #if defined(BUG_ANY_ID)
 #define CONTAINS(id, at) (id != 0 && first <= at && at <= last)
@@ -44,14 +76,14 @@ active proctype Source() {
 #endif
 
 /* A row in doubt, below a floor or without its attachments may be left. */
-inline pull(key) { if :: copy[key] = source[key] :: copy[key] != source[key] -> left = true fi }
+inline pull(key) { ANSWER; if :: copy[key] = source[key] :: copy[key] != source[key] -> left = true fi }
 
 active proctype Reader() {
   byte needed[KEYS], began, id, end, at;
   bool left, by_log;
 again:
   atomic { /* kOpenLog */
-    needed[0] = source[0]; needed[1] = source[1]; began = epoch; left = false;
+    ANSWER; needed[0] = source[0]; needed[1] = source[1]; began = epoch; left = false;
     id = log_id; end = last; at = cursor; by_log = CONTAINS(cursor_id, cursor)
   }
   if

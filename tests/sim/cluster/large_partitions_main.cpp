@@ -1,4 +1,4 @@
-// large_partitions: scenarios for stop records, change logs, the audit and expiring refusals. A few
+// large_partitions: scenarios for checkpoints, change logs, the audit and expiring refusals. A few
 // objects make a partition large here. With seeded bugs, each scenario must also catch its bug.
 //
 //   large_partitions [SEEDS]
@@ -10,6 +10,7 @@
 #include "base/core/log.h"
 #include "base/core/seeded_bug.h"
 #include "store/block/block_rows.h"
+#include "store/sync/due_time.h"
 #include "tests/sim/cluster/three_nodes.h"
 
 #define EXPECT(condition) c.expect((condition), #condition)
@@ -79,6 +80,9 @@ struct LargeCluster : ThreeNodes {
   // Returns at the first moment at which all nodes claim to have everything.
   void start(size_t node) {
     nodes[node]->start();
+    wait_healthy();
+  }
+  void wait_healthy() {
     const auto is_complete = [](const auto& one) {
       const BlockGaps gaps = one->now()->storage().blocks().repair().checks().gaps();
       return gaps.unchecked.empty() && gaps.lacking.empty();
@@ -122,7 +126,7 @@ void clean_restarts_scan_nothing(LargeCluster& c) {
   const uint64_t live = c.segments(2).index().live_bytes();
   const uint64_t dead = c.segments(2).index().dead_bytes();
   c.restart_all(), c.restart_all();
-  EXPECT(c.scans == 0 && c.segments(2).watch().uses_summary());
+  EXPECT(c.scans == 0 && c.segments(2).watch().uses_checkpoint());
   EXPECT(c.segments(2).index().live_bytes() == live);
   EXPECT(c.segments(2).index().dead_bytes() == dead && dead > 0);
 }
@@ -167,16 +171,42 @@ void a_block_out_of_reach_is_not_healthy(LargeCluster& c) {
   EXPECT(c.blocks_of(2) == c.blocks_of(0) && c.scans == 0);
 }
 
-void a_record_serves_one_start(LargeCluster& c) {
+// Node 2 misses writes that the others know only from their journals.
+void power_cuts_scan_nothing(LargeCluster& c) {
   c.fill();
-  c.stop(2), c.start(2);
-  c.nodes[2]->crash(SimNode::Crash::kPower);
-  c.start(2);
-  EXPECT(c.scans > 0 && !c.segments(2).watch().uses_summary());
+  for (int round = 1; round <= 3; ++round) {
+    c.put_range(round * kObjects, 20);
+    c.nodes[2]->crash(SimNode::Crash::kPower);
+    c.loop.run_for(10s);
+    c.put_range(round * kObjects + 20, 20), c.put_range(round * 10, 5, 100);
+    for (const size_t node : {0, 1}) c.nodes[node]->crash(SimNode::Crash::kPower);
+    for (auto& node : c.nodes) node->start();
+    c.wait_healthy();
+    c.loop.run_for(40s);
+    EXPECT(c.heads(2) == c.heads(0) && c.heads(1) == c.heads(0));
+    EXPECT(c.scans == 0 && c.segments(2).watch().uses_checkpoint());
+  }
 }
 
-// As after `covey meta rebuild --cluster`: the journal is replayed onto older metadata.
-void a_record_does_not_outlive_the_metadata(LargeCluster& c) {
+void a_lacking_partition_is_not_inherited(LargeCluster& c) {
+  c.fill();
+  c.net.script = [&c](const NodeId& from, const NodeId& to, bool reply, const std::string& head) {
+    const bool drops =
+        !reply && (from == c.nodes[2]->id || to == c.nodes[2]->id) && decode_block_message(head);
+    return drops ? std::optional(std::vector<Duration>()) : std::nullopt;
+  };
+  const BlockKey lost = c.blocks_of(2).begin()->first;
+  const BlockPlace place = c.segments(2).index().find(lost).value().value();
+  EXPECT(
+      c.segments(2).damaged().set_aside(lost, place, {ErrorCode::kCorrupt, "bad", {}}).has_value());
+  c.loop.run_for(1500ms);
+  c.nodes[2]->crash(SimNode::Crash::kPower), c.nodes[2]->start();
+  EXPECT(c.loop.run_until([&c] { return c.nodes[2]->serving(); }, 1min));
+  const BlockChecks& checks = c.at(2).storage().blocks().repair().checks();
+  EXPECT(c.segments(2).watch().uses_checkpoint() && !checks.was_complete(lost.home));
+}
+
+void older_metadata_replays_the_logs(LargeCluster& c) {
   c.fill();
   c.stop(2);
   CHECK(c.loop.run(c.at(1).kv().fold()).has_value());
@@ -186,7 +216,6 @@ void a_record_does_not_outlive_the_metadata(LargeCluster& c) {
   c.nodes[1]->rows = older;
   c.nodes[1]->start();
   c.start(2);
-  EXPECT(!c.segments(1).watch().uses_summary());
   EXPECT(c.heads(2) == c.heads(1) && c.blocks_of(2) == c.blocks_of(1));
 }
 
@@ -219,9 +248,8 @@ void a_new_log_is_not_the_old_one(LargeCluster& c) {
   c.fill();
   c.stop(2);
   c.put_range(kObjects, 20);
-  for (const size_t node : {0, 1})
-    c.nodes[node]->crash(SimNode::Crash::kPower), c.nodes[node]->start();
-  c.loop.run_for(90s);
+  for (const size_t node : {0, 1}) change_log_of(c.at(node).kv()).discard_all();
+  c.loop.run_for(130s);
   c.start(2);
   EXPECT(c.heads(2) == c.heads(0));
 }
@@ -311,6 +339,19 @@ void the_audit_finds_what_no_log_names(LargeCluster& c) {
   EXPECT(c.heads(2) == c.heads(0) && c.blocks_of(2) == c.blocks_of(0));
 }
 
+void a_restart_does_not_repeat_the_audit(LargeCluster& c) {
+  c.nodes[2]->audit_pause = 7min;
+  c.fill();
+  for (const PartitionId home : c.homes)
+    save_due_time(c.at(2).kv(), c.at(2).clock(), fmt::format("audit/{}", home), 24h);
+  c.stop(2), c.start(2);
+  c.loop.run_for(10min);
+  EXPECT(c.scans == 0);
+  // The stored time is limited by the current pause, as after a wrong clock.
+  c.loop.run_for(10min);
+  EXPECT(c.scans > 0);
+}
+
 void tombstones_do_not_wait_for_the_audit(LargeCluster& c) {
   c.fill();
   c.put_range(kObjects, kObjects, 10), c.remove_range(kObjects, kObjects);
@@ -361,8 +402,9 @@ constexpr Scenario kScenarios[] = {
     {"clean restarts", clean_restarts_scan_nothing},
     {"missed writes", missed_writes_arrive_before_healthy, "changelog-blocks-unchecked"},
     {"block out of reach", a_block_out_of_reach_is_not_healthy},
-    {"crash", a_record_serves_one_start, "changelog-record-reused"},
-    {"older metadata", a_record_does_not_outlive_the_metadata, "changelog-record-journaled"},
+    {"power cuts", power_cuts_scan_nothing, "changelog-replay-unlogged"},
+    {"lacking at the cut", a_lacking_partition_is_not_inherited, "checkpoint-keeps-incomplete"},
+    {"older metadata", older_metadata_replays_the_logs},
     {"missing pages", a_log_without_its_pages_is_discarded, "changelog-damage-kept"},
     {"short file", a_shortened_file_is_noticed, "changelog-files-unchecked"},
     {"new log", a_new_log_is_not_the_old_one, "changelog-any-id"},
@@ -370,6 +412,7 @@ constexpr Scenario kScenarios[] = {
     {"new layout", cursors_last_for_one_tenure, "changelog-any-tenure"},
     {"offline reader", an_offline_reader_does_not_pin_the_log},
     {"audit", the_audit_finds_what_no_log_names},
+    {"audit after a restart", a_restart_does_not_repeat_the_audit},
     {"tombstones", tombstones_do_not_wait_for_the_audit},
     {"expiry", refusals_expire_after_compaction, "refusal-before-compaction"},
     {"slow replica", refusals_wait_for_other_replicas, "refusal-peers-unasked"},

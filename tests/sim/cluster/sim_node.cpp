@@ -4,6 +4,7 @@
 
 #include "features/import/feature.h"
 #include "features/restore/feature.h"
+#include "store/block/block_rows.h"
 #include "store/objects/imported/old_store.h"
 
 namespace covey::sim {
@@ -16,6 +17,24 @@ constexpr uint64_t kSimSegmentBytes = 4 * kMiB;
 constexpr size_t kSimAlignFromBytes = 16 * kKiB;
 constexpr size_t kFoldBytes = 32 * kKiB;
 constexpr Duration kSimLevelPause = 2s;
+
+// A start that has skipped the index scan must have the counts that the scan would give.
+void check_saved_counts(Kv& kv, SegmentStore& segments) {
+  if (!segments.watch().uses_checkpoint()) return;
+  std::vector<BlockKey> keys;
+  auto row = kv.scan(table_begin(TableId::kBlockIndex), table_end(TableId::kBlockIndex));
+  for (; row->valid(); row->next()) keys.push_back(*decode_block_row_key(row->key()));
+  if (!row->status()) return;  // damage is injected, and ends the node
+  std::map<PartitionId, uint64_t> bytes;
+  uint64_t sum = 0;
+  for (const BlockKey& key : keys) {
+    const auto place = segments.index().find(key);
+    if (!place) return;
+    if (*place) bytes[key.home] += (*place)->record_bytes(), sum += (*place)->record_bytes();
+  }
+  for (const auto& [home, live] : bytes) CHECK(segments.index().bytes_of(home) == live);
+  CHECK(segments.index().live_bytes() == sum);
+}
 
 }  // namespace
 
@@ -69,7 +88,6 @@ Task<Status> Incarnation::open_metadata() {
   options.fatal = [this](const Error& error) { disk_failed(error); };
   CO_TRY_STATUS(co_await runtime_.disk.make_dir(options.dir));
   CO_TRY(kv_, co_await open_kv(std::move(options), runtime_, *target_));
-  recovered_ = kv_->durable_sequence();
   if (node_.resumed_marks) {
     CO_TRY(const StartHistory history, load_start_history(*kv_));
     boot_ = history.back().boot;
@@ -177,8 +195,8 @@ Task<Status> Incarnation::open_cluster() {
   for (const std::string& dir : node_.config.data_dirs) {
     CO_TRY_STATUS(co_await runtime_.disk.make_dir(dir));
   }
-  CO_TRY_STATUS(
-      co_await storage_->open(recovered_, [this](const Error& error) { disk_failed(error); }));
+  CO_TRY_STATUS(co_await storage_->open([this](const Error& error) { disk_failed(error); }));
+  check_saved_counts(*kv_, storage_->blocks().service().segments());
   storage_->rows().registers().replica().limit_walks({.run_rows = node_.dead_run_rows});
   if (witness_) storage_->rows().registers().stand_by(true);
   cluster_->use(storage_->mover());
@@ -274,7 +292,6 @@ Task<void> Incarnation::wind_up(bool in_order) {
     peers_->down();
     co_await peers_->idle();
   }
-  if (storage_ && in_order) (void)co_await storage_->record_stop();
   if (kv_ && in_order) (void)co_await kv_->fold();
   if (kv_) co_await kv_->close();
   if (!cluster_started_) co_return;  // its storage may not be open

@@ -89,7 +89,7 @@ class Incarnation final : public PeerHandler {
   const NodeId id_;
   Runtime runtime_;
   bool dead_ = false, serving_ = false, winding_up_ = false, cluster_started_ = false;
-  uint64_t boot_ = 0, recovered_ = 0, disk_crashes_ = 0;
+  uint64_t boot_ = 0, disk_crashes_ = 0;
   DiskWaits disk_waits_{runtime_.clock};
   std::unique_ptr<MemoryTarget> target_;
   std::unique_ptr<Kv> kv_;

@@ -31,6 +31,7 @@ class FakeKv final : public Kv {
     co_await loop_.sleep(std::chrono::milliseconds(2));
     co_return Status();
   }
+  Status write_deferred(WriteBatch batch) override { return write_unlogged(std::move(batch)); }
   Status write_unlogged(WriteBatch batch) override {
     for (auto& op : batch.ops()) {
       if (op.value)

@@ -31,6 +31,7 @@ class BlockNode {
     Result<std::unique_ptr<Kv>> opened = host.loop.run(open_store());
     if (!opened) return tl::unexpected<Error>(opened.error());
     kv = std::move(*opened);
+    ++options.boot;
     store = std::make_unique<SegmentStore>(options, host.runtime(), *kv);
     return host.loop.run(store->open([this](BlockKey key) { recovered.push_back(key); }));
   }
@@ -40,9 +41,18 @@ class BlockNode {
     store.reset(), kv.reset(), target.reset();
   }
 
+  void cut_power() { host.disk.crash_dropping_all(), stop(); }
+  // As store/sync/checkpoint.h does.
+  static Task<Status> save_checkpoint(BlockNode& node) {
+    CO_TRY_STATUS(co_await node.store->saved().prepare_checkpoint());
+    CO_TRY_STATUS(node.store->saved().write_checkpoint());
+    co_return co_await node.kv->durable(node.kv->visible_version());
+  }
+
   Task<Result<std::unique_ptr<Kv>>> open_store() {
     KvOptions meta;
     meta.dir = "/meta", meta.fatal = options.fatal;
+    meta.folds_later = options.boot % 2 == 1;
     meta.journal_file_bytes = 1 * kMiB, meta.fold_bytes = fold_bytes;
     return open_kv(std::move(meta), host.runtime(), *target);
   }

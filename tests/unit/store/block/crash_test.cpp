@@ -1,7 +1,8 @@
 // Puts, drops and compaction at random, power loss at any write: what was acknowledged is there
-// with the right bytes, what was dropped stays gone.
+// with the right bytes, what was dropped stays gone, and the saved counts are exact.
 #include <map>
 #include <set>
+#include <tuple>
 
 #include "tests/unit/store/block/block_node.h"
 
@@ -47,6 +48,17 @@ void check(BlockNode& node, const BlockModel& model) {
   }
 }
 
+// After a start from a checkpoint, the first look recounts the index.
+void check_counts(BlockNode& node) {
+  const auto counts = [&node] {
+    const BlockIndex& index = node.store->index();
+    return std::tuple(index.live_bytes(), index.dead_bytes(), index.bytes_of(3));
+  };
+  const auto saved = counts();
+  REQUIRE(node.host.loop.run(node.store->watch().look()));
+  EXPECT((counts() == saved));
+}
+
 void run_seed(uint64_t number) {
   CAPTURE(number);
   SimLoop loop;
@@ -56,12 +68,16 @@ void run_seed(uint64_t number) {
   node.fold_bytes = rng.chance(0.5) ? 4 * kKiB : 256 * kKiB;
   node.host.disk.faults.latency_max = std::chrono::milliseconds(2);
   if (rng.chance(0.3)) node.host.disk.faults.capacity_bytes = 12 * kMiB;  // it will be full
+  node.options.open_files_max = 1;
   BlockModel model;
-  uint32_t next = 0;
+  uint32_t next = 0, checkpoints = 0;
   for (int life = 0; life < 6; ++life) {
     REQUIRE(node.start());
     check(node, model);
     EXPECT(node.store->damaged().quarantined() == 0);
+    checkpoints += node.store->watch().uses_checkpoint();
+    check_counts(node);
+    if (life == 0 || rng.chance(0.8)) REQUIRE(loop.run(BlockNode::save_checkpoint(node)));
     if (life > 0 && rng.chance(0.8)) node.host.disk.crash_after(rng.below(60));
     Scope scope;
     for (int step = 0; step < 60; ++step) {
@@ -85,6 +101,7 @@ void run_seed(uint64_t number) {
   }
   REQUIRE(node.start());
   check(node, model);
+  EXPECT(checkpoints > 0);
   for (uint8_t v = 1; v <= next / 16 + 1; ++v) {
     REQUIRE(node.drop_now(block(v, 0)));
   }

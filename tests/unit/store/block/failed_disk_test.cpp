@@ -141,14 +141,11 @@ TEST_CASE("a recount includes the blocks that come and go between its pages") {
   TwoDiskNode t;
   SegmentFiles files(t.node.host.disk, {"/unused"}, 1);
   BlockIndex index(*t.node.kv, files);
-  files.add(2).used = 10'000;
+  files.add(2).used = files.add(2).dead = 10'000;
   const auto change = [&](uint8_t version, bool adds) {
     const BlockKey key{0, block(version, 0)};
     const BlockPlace place{.segment = 2, .payload_bytes = 1U << version};
-    WriteBatch batch;
-    if (adds) BlockIndex::remember(batch, key, place), index.count_live(key, place);
-    if (!adds) index.forget(batch, key, place);
-    REQUIRE(t.node.kv->write_unlogged(std::move(batch)));
+    REQUIRE((adds ? index.add(key, place, WriteBatch()) : index.lose(key, place)));
   };
   for (uint8_t version = 2; version <= 5; ++version) change(version, true);
   REQUIRE(t.loop.run(index.recount(2)).value().more);

@@ -119,7 +119,7 @@ TEST_CASE("segments: after a crash only what was written last is read") {
   const uint64_t of_nothing = read_by_start();
   for (uint32_t i = 0; i < kBlocks; ++i) REQUIRE(node.put_now(block(1, i), 200'000));
   // What is not saved, and what the active segment has reserved.
-  EXPECT(read_by_start() < of_nothing + (kUnsavedSegments + 2) * node.options.segment_bytes);
+  EXPECT(read_by_start() < of_nothing + 4 * node.options.segment_bytes);
   EXPECT(node.recovered.size() < kBlocks / 10);
   // Nothing was written since.
   EXPECT(read_by_start() < of_nothing + 64 * kKiB);
@@ -135,6 +135,7 @@ TEST_CASE("segments: a large recovery is saved as it goes on") {
   BlockNode node(loop, seed, "a");
   REQUIRE(node.start());
   for (uint32_t i = 0; i < 100; ++i) REQUIRE(node.put_now(block(1, i), 200'000));
+  REQUIRE(loop.run(node.kv->fold()));
   node.stop();
   std::erase_if(node.rows.rows, [](const auto& row) {  // an older release had saved nothing
     return row.first >= table_begin(TableId::kBlockIndex) &&

@@ -147,6 +147,7 @@ TEST_CASE("a store that folds later serves while its first fold takes an hour") 
   Clock& clock = t.host.runtime().clock;
   const TimePoint began = clock.now();
   t.options.folds_later = true;
+  t.options.fold_bytes = 1;  // so that a fold is due
   t.fold_pace = [&clock] { return clock.sleep(std::chrono::hours(1)); };
   REQUIRE(t.start().has_value());
   REQUIRE(t.loop.run(t.kv->write(one_put("after", "taken"))).has_value());

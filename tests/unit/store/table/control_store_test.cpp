@@ -22,6 +22,7 @@ class RefusingKv final : public Kv {
   std::unique_ptr<KvIterator> scan(std::string begin, std::string end) override {
     return kv_.scan(std::move(begin), std::move(end));
   }
+  Status write_deferred(WriteBatch batch) override { return kv_.write_deferred(std::move(batch)); }
   Status write_unlogged(WriteBatch batch) override { return kv_.write_unlogged(std::move(batch)); }
   Task<Status> durable(KvVersion version) override { return kv_.durable(version); }
   KvVersion visible_version() const override { return kv_.visible_version(); }

@@ -1,19 +1,29 @@
-#include "store/register/change_log.h"
+#include "store/meta/change_log.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "base/core/seeded_bug.h"
-#include "store/register/entry.h"
+#include "store/meta/node_rows.h"
+#include "store/meta/table_traits.h"
 
 namespace covey {
 namespace {
 
-constexpr size_t kLogTailPagesMax = 8;  // while the store refuses them
+// Change it whenever a batch would give other entries, because a replay must repeat them exactly.
+constexpr uint8_t kSavedLogsFormat = 1;
+constexpr size_t kLogPrefixBytes = 3;  // of a key: table and partition
 constexpr uint64_t kLogBytesPerRow = 64, kLogSparePages = 16;
 constexpr size_t kLogPagesTrimmed = 256;  // in one call
 
+std::string log_prefix(PartitionId partition) {
+  std::string key = table_begin(TableId::kChangeLog);
+  Writer(key).u16_be(static_cast<uint16_t>(partition));
+  return key;
+}
+
 std::string log_page_key(PartitionId partition, LogPosition end) {
-  return register_store_prefix(TableId::kChangeLog, partition) + end.encode();
+  return log_prefix(partition) + end.encode();
 }
 
 }  // namespace
@@ -37,34 +47,53 @@ uint64_t ChangeLog::Log::begin() const {
   return first;
 }
 
-void ChangeLog::add(TableId table, PartitionId partition, std::string_view key) {
-  const auto found = logs_.find(partition);
-  if (found == logs_.end()) return;
-  Log& log = found->second;
-  const size_t before = log.tail.size();
-  Writer writer(log.tail);
-  writer.varint(1 + key.size()), writer.u8(static_cast<uint8_t>(table)), writer.raw(key);
-  log.end += log.tail.size() - before;
-  if (log.tail.size() < page_bytes || store_tail(partition, log)) return;
-  if (log.tail.size() > kLogTailPagesMax * page_bytes) logs_.erase(found);
+void ChangeLog::follow(const WriteBatch& batch, WriteBatch& rows) {
+  for (const WriteBatch::Op& op : batch.ops()) {
+    if (!op.value || op.key.size() < kLogPrefixBytes) continue;
+    const std::string_view key = op.key;
+    const auto table = static_cast<TableId>(key[0]);
+    const PartitionId partition = Reader(key.substr(1)).u16_be();
+    if (table == TableId::kChangeLog && key.size() == kLogPrefixBytes)
+      follow_subscription(partition, *op.value);
+    const auto found = is_replicated(table) ? logs_.find(partition) : logs_.end();
+    if (found == logs_.end()) continue;
+    Log& log = found->second;
+    const size_t before = log.tail.size();
+    Writer writer(log.tail);
+    writer.varint(1 + key.size() - kLogPrefixBytes), writer.u8(static_cast<uint8_t>(table));
+    writer.raw(key.substr(kLogPrefixBytes));
+    log.end += log.tail.size() - before;
+    if (log.tail.size() >= page_bytes) store_tail(partition, log, rows);
+  }
 }
 
-Status ChangeLog::store_tail(PartitionId partition, Log& log) {
-  if (log.tail.empty()) return {};
-  WriteBatch batch;
-  batch.put(log_page_key(partition, {log.id, log.end}), log.tail);
-  TRY_STATUS(kv_.write_unlogged(std::move(batch)));
-  log.tail.clear();
-  has_pages_ = true;
-  return {};
+void ChangeLog::store_tail(PartitionId partition, Log& log, WriteBatch& rows) {
+  if (log.tail.empty()) return;
+  rows.put(log_page_key(partition, {log.id, log.end}), std::exchange(log.tail, {}));
 }
 
 bool ChangeLog::subscribe(PartitionId partition, const NodeId& reader, LogPosition from) {
   const bool continues = contains(partition, from);
   Log& log = logs_[partition];
-  while (log.id == 0) log.id = ++last_id_;
-  log.readers[reader] = continues ? from.offset : log.end;
+  while (log.id == 0) log.id = rng_.next();
+  has_pages_ = true;
+  const bool is_new =
+      log.readers.insert_or_assign(reader, continues ? from.offset : log.end).second;
+  if (!is_new || SEEDED_BUG("changelog-subscription-lost")) return continues;
+  // The note exists only in the journal. If it is refused, a crash costs a full comparison.
+  WriteBatch note;
+  note.put(log_prefix(partition), std::string(reader.view()) + end(partition).encode());
+  note.erase(log_prefix(partition));
+  (void)kv_.write_deferred(std::move(note));
   return continues;
+}
+
+void ChangeLog::follow_subscription(PartitionId partition, std::string_view note) {
+  const auto reader = NodeId::from_bytes(note.substr(0, NodeId::kSize));
+  if (!reader) return;
+  const LogPosition at = LogPosition::decode(note.substr(NodeId::kSize));
+  if (end(partition) != at) logs_[partition] = {at.log, at.offset, {}, {}};
+  logs_[partition].readers.emplace(*reader, at.offset);
 }
 
 bool ChangeLog::contains(PartitionId partition, LogPosition position) const {
@@ -104,7 +133,7 @@ Result<ChangeLog::Page> ChangeLog::read_pages(PartitionId partition, LogPosition
     }
     const std::string_view entries = stored->valid() ? stored->value() : log.tail;
     const uint64_t page_end =
-        stored->valid() ? LogPosition::decode(stored->key().substr(kStorePrefixBytes)).offset
+        stored->valid() ? LogPosition::decode(stored->key().substr(kLogPrefixBytes)).offset
                         : log.end;
     if (page_end - offset > entries.size())
       return fail(ErrorCode::kCorrupt, "a page of the change log is missing");
@@ -143,7 +172,7 @@ Result<WriteBatch> ChangeLog::unneeded_pages() const {
   const auto page = kv_.scan(table_begin(TableId::kChangeLog), table_end(TableId::kChangeLog));
   while (page->valid() && batch.ops().size() < kLogPagesTrimmed) {
     const PartitionId partition = Reader(page->key().substr(1)).u16_be();
-    const LogPosition page_end = LogPosition::decode(page->key().substr(kStorePrefixBytes));
+    const LogPosition page_end = LogPosition::decode(page->key().substr(kLogPrefixBytes));
     if (contains(partition, {page_end.log, page_end.offset - 1})) {
       page->seek(log_page_key(partition, {page_end.log, UINT64_MAX}));
     } else {
@@ -167,27 +196,42 @@ Task<Result<bool>> ChangeLog::trim() {
   co_return more;
 }
 
-Status ChangeLog::save(Writer& record) {
-  record.varint(logs_.size());
-  for (auto& [partition, log] : logs_) {
-    TRY_STATUS(store_tail(partition, log));
-    record.varint(partition), record.u64(log.id), record.varint(log.end);
-    record.varint(log.readers.size());
-    for (const auto& [reader, offset] : log.readers)
-      record.raw(reader.view()), record.varint(offset);
+void ChangeLog::save(uint64_t sequence, WriteBatch& rows) {
+  if (logs_.empty()) {
+    if (std::exchange(is_saved_, false)) rows.erase(node_row_key(kChangeLogsRow));
+    return;
   }
-  return {};
+  std::string value;
+  Writer saved(value);
+  saved.u8(kSavedLogsFormat), saved.u64(sequence), saved.varint(logs_.size());
+  for (auto& [partition, log] : logs_) {
+    store_tail(partition, log, rows);
+    saved.varint(partition), saved.u64(log.id), saved.varint(log.end);
+    saved.varint(log.readers.size());
+    for (const auto& [reader, offset] : log.readers) saved.raw(reader.view()), saved.varint(offset);
+  }
+  rows.put(node_row_key(kChangeLogsRow), std::move(value));
+  is_saved_ = true;
 }
 
-void ChangeLog::restore(Reader& record) {
-  for (uint64_t logs = record.varint(); logs > 0 && record.ok(); --logs) {
-    Log& log = logs_[static_cast<PartitionId>(record.varint())];
-    log.id = record.u64(), log.end = record.varint();
-    for (uint64_t readers = record.varint(); readers > 0 && record.ok(); --readers) {
-      const NodeId reader = NodeId::from_bytes(record.raw(NodeId::kSize)).value_or(NodeId());
-      log.readers[reader] = record.varint();
+Status ChangeLog::restore(uint64_t sequence) {
+  TRY(const std::optional<KvValue> row, kv_.get(node_row_key(kChangeLogsRow)));
+  is_saved_ = row.has_value();
+  if (!row) return {};
+  Reader saved(row->bytes);
+  if (saved.u8() != kSavedLogsFormat) return {};
+  // An older release folds without saving the logs.
+  if (saved.u64() != sequence && !SEEDED_BUG("changelog-any-fold")) return {};
+  for (uint64_t logs = saved.varint(); logs > 0 && saved.ok(); --logs) {
+    Log& log = logs_[static_cast<PartitionId>(saved.varint())];
+    log.id = saved.u64(), log.end = saved.varint();
+    for (uint64_t readers = saved.varint(); readers > 0 && saved.ok(); --readers) {
+      const NodeId reader = NodeId::from_bytes(saved.raw(NodeId::kSize)).value_or(NodeId());
+      log.readers[reader] = saved.varint();
     }
   }
+  if (!saved.done()) logs_.clear();
+  return {};
 }
 
 }  // namespace covey

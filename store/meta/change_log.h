@@ -1,22 +1,23 @@
 // ChangeLog: the keys of the rows that this replica has changed, in order, for each partition that
 // has readers (docs/internals/adr/0034-change-log.md).
 //
-// The log bypasses the journal and survives only a clean stop. Any log may be discarded at any
-// time: its readers then compare the whole partition.
+// A log is a function of the journal: each journaled put of a replicated row adds one entry. Every
+// fold saves the logs, so replaying the journal restores each entry at the offset that it had.
+// Any log may be discarded at any time: its readers then compare the whole partition.
 //
 // Loop thread only.
 #pragma once
 
-#include <functional>
 #include <map>
-#include <optional>
 #include <set>
 #include <string>
 #include <vector>
 
+#include "base/async/rng.h"
 #include "base/core/codec.h"
+#include "base/core/ids.h"
+#include "base/core/limits.h"
 #include "store/meta/kv.h"
-#include "store/register/registers.h"
 
 namespace covey {
 
@@ -36,13 +37,10 @@ struct LogPosition {
 
 class ChangeLog {
  public:
-  // `random` must differ from start to start.
-  ChangeLog(Kv& kv, uint64_t random) : kv_(kv), last_id_(random) {}
+  // Both outlive it.
+  ChangeLog(Kv& kv, Rng& rng) : kv_(kv), rng_(rng) {}
 
   size_t page_bytes = kLogPageBytes;
-
-  // Call it in the turn in which the row changes. An entry for a write that then fails is harmless.
-  void add(TableId table, PartitionId partition, std::string_view key);
 
   // Keeps the entries after `from` for the reader, and releases its earlier ones. False: the log
   // does not contain `from`, and the reader starts at end().
@@ -58,6 +56,7 @@ class ChangeLog {
   // damaged and is discarded now), kIo.
   Result<Page> read(PartitionId partition, LogPosition from, LogPosition to, size_t limit);
 
+  void discard_all() { logs_.clear(); }
   // Those with a log.
   std::vector<PartitionId> partitions() const;
   // Removes all readers but these, and those who are so far behind that comparing `rows` is
@@ -66,9 +65,14 @@ class ChangeLog {
   // Erases some stored pages that no reader needs. True: there are more. Errors: those of Kv.
   Task<Result<bool>> trim();
 
-  // For the stop record, which is written after the next fold. Nothing may be added after save().
-  Status save(Writer& record);
-  void restore(Reader& record);
+  // ---- For the store, which applies `rows` without the journal.
+
+  // Takes each journaled batch in order, when it is written and when it is replayed.
+  void follow(const WriteBatch& batch, WriteBatch& rows);
+  // Saves the logs in the fold that ends at `sequence`.
+  void save(uint64_t sequence, WriteBatch& rows);
+  // Before the replay. Logs that another fold has saved are ignored. Errors: kCorrupt, kIo.
+  Status restore(uint64_t sequence);
 
  private:
   struct Log {
@@ -79,13 +83,18 @@ class ChangeLog {
   };
   Result<Page> read_pages(PartitionId partition, LogPosition from, LogPosition to,
                           size_t limit) const;
-  Status store_tail(PartitionId partition, Log& log);
+  static void store_tail(PartitionId partition, Log& log, WriteBatch& rows);
+  void follow_subscription(PartitionId partition, std::string_view note);
   Result<WriteBatch> unneeded_pages() const;
 
   Kv& kv_;
-  uint64_t last_id_;
+  Rng& rng_;
   std::map<PartitionId, Log> logs_;
   bool has_pages_ = true;  // or may have
+  bool is_saved_ = false;  // the store has a row from save()
 };
+
+// REQUIRES: `kv` comes from open_kv() or open_local_kv().
+ChangeLog& change_log_of(Kv& kv);
 
 }  // namespace covey
