@@ -46,14 +46,17 @@ class FoldCursor {
   virtual Status status() const = 0;
 };
 
-// A check of everything in the target, a piece at a time. As a long cursor: made and destroyed on
-// the loop, used within aside() only.
+// A check of everything in the target, a piece at a time. It is made and destroyed on the
+// loop, used within aside() only.
 class FoldCheck {
  public:
   virtual ~FoldCheck() = default;
   // Reads about so many bytes more. True: all was read, nothing is wrong. Errors: kCorrupt, kIo.
   virtual Result<bool> step(uint64_t bytes) = 0;
 };
+
+// Called with each row; what it borrows lives until it returns.
+using RowSink = std::function<void(std::string_view key, std::string_view value)>;
 
 class FoldTarget {
  public:
@@ -81,10 +84,10 @@ class FoldTarget {
   virtual bool room_for_repair() const { return true; }
   // Looks again whether there is room.
   virtual Task<void> make_room() { co_return; }
-  // A cursor that may live long: what it shows is the moment of its making, whatever is folded
-  // meanwhile. Made and destroyed on the loop, used within aside() only. REQUIRES: no fold is under
-  // way, and there is no other.
-  virtual std::unique_ptr<FoldCursor> long_cursor() = 0;
+  // A long cursor: a check whose steps also pass every row to `each`, in any order. The rows are
+  // those of this moment, whatever is folded meanwhile. Errors: as check(). REQUIRES: no fold is
+  // under way, and there is no other long cursor.
+  virtual Result<std::unique_ptr<FoldCheck>> scan(RowSink each) = 0;
   // Counts as a long cursor. Null: this target cannot be damaged. Errors: kCorrupt, kIo,
   // kOverloaded (try again).
   virtual Result<std::unique_ptr<FoldCheck>> check() { return std::unique_ptr<FoldCheck>(); }

@@ -35,8 +35,8 @@ Task<Result<KvSnapshot>> FoldedReads::snapshot_now(std::string path, uint64_t by
   KvSnapshot snapshot;
   if (position) snapshot.sequence = position->sequence, snapshot.generation = position->generation;
   snapshot.made_ms = runtime_.clock.wall_now().ms;
-  SnapshotSource source{target_, target_.long_cursor(), closing_};
-  co_return co_await write_snapshot(runtime_.disk, runtime_.clock, std::move(source), snapshot,
+  SnapshotSource source{target_, closing_};
+  co_return co_await write_snapshot(runtime_.disk, runtime_.clock, source, snapshot,
                                     std::move(path), bytes_per_second);
 }
 

@@ -7,8 +7,16 @@
 
 #include "base/core/human.h"
 #include "base/core/limits.h"
+#include "base/os/resources.h"
 
 namespace covey {
+namespace {
+
+uint64_t default_sweep_bytes() {
+  return std::clamp<uint64_t>(own_resources().memory_bytes / 32, 4 * kMiB, 128 * kMiB);
+}
+
+}  // namespace
 
 Result<std::unique_ptr<LmdbCheck>> LmdbCheck::open(std::string file,
                                                    std::optional<uint64_t> transaction) {
@@ -16,12 +24,11 @@ Result<std::unique_ptr<LmdbCheck>> LmdbCheck::open(std::string file,
   return std::make_unique<LmdbCheck>(std::move(opened));
 }
 
-LmdbCheck::LmdbCheck(std::shared_ptr<const LmdbFile> file)
+LmdbCheck::LmdbCheck(std::shared_ptr<const LmdbFile> file, uint64_t sweep_bytes)
     : file_(std::move(file)),
       used_(file_->pages(), false),
-      trees_{{Kind::kFree, file_->state().free}, {Kind::kMain, file_->state().main}} {
-  stack_.reserve(kLmdbTreeLevelsMax);  // frames do not move
-}
+      trees_{{Kind::kFree, file_->state().free}, {Kind::kMain, file_->state().main}},
+      sweep_bytes_(sweep_bytes > 0 ? sweep_bytes : default_sweep_bytes()) {}
 
 // Pages that are in the tree twice, or in it and free, would be overwritten while they are used.
 Status LmdbCheck::take(uint64_t page, uint64_t count, const char* as) {
@@ -42,13 +49,12 @@ bool LmdbCheck::before(std::string_view a, std::string_view b) const {
 
 Status LmdbCheck::begin_tree() {
   const LmdbTree& said = trees_.front().said;
-  begun_ = true;
-  last_.clear();
-  floor_.clear();
-  if (said.root == LmdbTree::kNoPage) return {};
+  if (said.root == LmdbTree::kNoPage) return end_tree();
   if (said.depth == 0 || said.depth > kLmdbTreeLevelsMax)
     return damaged(said.root, "invalid tree depth");
-  return enter(said.root);
+  levels_.resize(said.depth + size_t{1});
+  levels_[0].add({said.root, 0, {}, {}});
+  return {};
 }
 
 Status LmdbCheck::end_tree() {
@@ -65,93 +71,91 @@ Status LmdbCheck::end_tree() {
                             human_count(said.branches + said.leaves + said.overflows, "page")));
   if (tree.kind == Kind::kRows) found_.rows += found.entries;
   trees_.erase(trees_.begin());
-  begun_ = false;
+  levels_.clear();
   return {};
 }
 
-Status LmdbCheck::enter(uint64_t page) {
+Status LmdbCheck::check_keys(const LmdbPage& page, const LmdbSweep::Stop& stop) const {
+  std::string_view last;
+  for (size_t i = page.leaf ? 0 : 1; i < page.nodes; ++i) {  // a branch's first node has no key
+    const std::string_view key = page.node(i).key;
+    if (trees_.front().kind == Kind::kFree && key.size() != sizeof(uint64_t))
+      return damaged(page.number, "invalid key length in the free list");
+    const bool too_low =
+        last.empty() ? !stop.low.empty() && before(key, stop.low) : !before(last, key);
+    if (key.empty() || too_low) return damaged(page.number, "keys are out of order");
+    last = key;
+  }
+  if (!last.empty() && !stop.high.empty() && !before(last, stop.high))
+    return damaged(page.number, "keys are out of order");
+  return {};
+}
+
+Status LmdbCheck::check_page(const LmdbSweep::Stop& stop) {
   Tree& tree = trees_.front();
-  TRY_STATUS(take(page, 1, "a tree page"));
-  TRY(LmdbPage read, file_->page(page, stack_.size() + 1 == tree.said.depth));
+  TRY_STATUS(take(stop.page, 1, "a tree page"));
+  TRY(const LmdbPage page, file_->page(stop.page, level_ + 1 == tree.said.depth));
   ++found_.pages;
-  found_.bytes += read.bytes.size();
-  for (size_t i = read.leaf ? 0 : 1; tree.kind == Kind::kFree && i < read.nodes; ++i)
-    if (read.node(i).key.size() != sizeof(uint64_t))
-      return damaged(page, "invalid key length in the free list");
-  ++(read.leaf ? tree.found.leaves : tree.found.branches);
-  if (!read.leaf) file_->prefetch(read, 0, read.nodes);
-  stack_.push_back({std::move(read)});
-  return {};
-}
-
-// To the next page below a branch: all keys so far are below its first key, all that follow are
-// not.
-Status LmdbCheck::descend(Frame& frame) {
-  const size_t i = frame.at++;
-  const LmdbNode to = frame.node(i);
-  if (i > 0) {
-    bool low =
-        (!last_.empty() && !before(last_, to.key)) || (!floor_.empty() && before(to.key, floor_));
-    if (low) return damaged(frame.number, "keys are out of order");
-    floor_ = to.key;
-  }
-  return enter(to.size);
-}
-
-Status LmdbCheck::check_leaf(const Frame& frame) {
-  for (size_t i = 0; i < frame.nodes; ++i) {
-    const LmdbNode here = frame.node(i);
-    if ((!last_.empty() && !before(last_, here.key)) ||
-        (!floor_.empty() && before(here.key, floor_)) || here.key.empty())
-      return damaged(frame.number, "keys are out of order");
-    last_ = here.key;
-    ++trees_.front().found.entries;
-    TRY_STATUS(check_entry(frame, here));
+  found_.bytes += page.bytes.size();
+  ++(page.leaf ? tree.found.leaves : tree.found.branches);
+  TRY_STATUS(check_keys(page, stop));
+  for (size_t i = 0; i < page.nodes; ++i) {
+    const LmdbNode node = page.node(i);
+    if (page.leaf) {
+      TRY_STATUS(check_entry(page, node));
+    } else {
+      levels_[level_ + 1].add({node.size, 0, i == 0 ? stop.low : node.key,
+                               i + 1 == page.nodes ? stop.high : page.node(i + 1).key});
+    }
   }
   return {};
 }
 
-Result<std::string_view> LmdbCheck::value_of(const Frame& frame, const LmdbNode& node) {
-  if (!(node.flags & LmdbNode::kLongValue)) return node.value;
-  TRY(const uint64_t page, file_->long_value_at(frame, node));
-  TRY(const uint32_t pages, file_->read_long_value(page, node.size, overflow_));
-  TRY_STATUS(take(page, pages, "an overflow page"));
+Status LmdbCheck::check_entry(const LmdbPage& page, const LmdbNode& node) {
+  ++trees_.front().found.entries;
+  if (trees_.front().kind == Kind::kMain) return add_database(page.number, node);
+  if (node.flags == 0) return check_value(page.number, node.key, node.value);
+  if (node.flags != LmdbNode::kLongValue) return damaged(page.number, "unexpected row type");
+  TRY(const uint64_t first_page, file_->long_value_at(page, node));
+  levels_.back().add({first_page, static_cast<uint32_t>(node.size), node.key, {}});
+  return {};
+}
+
+Status LmdbCheck::check_long_value(const LmdbSweep::Stop& stop) {
+  TRY(const uint32_t pages, file_->read_long_value(stop.page, stop.value_bytes, overflow_));
+  TRY_STATUS(take(stop.page, pages, "an overflow page"));
   trees_.front().found.overflows += pages;
   found_.pages += pages;
   found_.bytes += pages * file_->state().page_bytes;
-  return std::string_view(overflow_);
+  return check_value(stop.page, stop.low, overflow_);
 }
 
-Status LmdbCheck::check_entry(const Frame& frame, const LmdbNode& node) {
-  const Kind kind = trees_.front().kind;
-  if (kind == Kind::kMain) return add_database(frame, node);
-  if ((node.flags & ~LmdbNode::kLongValue) != 0)
-    return damaged(frame.number, "unexpected row type");
-  TRY(std::string_view value, value_of(frame, node));
-  if (kind == Kind::kFree) return check_free(frame, value);
-  if (!row_intact(trees_.front().rows, node.key, value))
-    return damaged(frame.number, "row checksum mismatch");
+Status LmdbCheck::check_value(uint64_t page, std::string_view key, std::string_view value) {
+  const Tree& tree = trees_.front();
+  if (tree.kind == Kind::kFree) return check_free(page, value);
+  if (!row_intact(tree.rows, key, value)) return damaged(page, "row checksum mismatch");
+  if (on_row && tree.rows == RowKind::kRoot) on_row(key, value.substr(kRowCrcBytes));
   return {};
 }
 
-Status LmdbCheck::check_free(const Frame& frame, std::string_view list) {
+Status LmdbCheck::check_free(uint64_t page, std::string_view list) {
   uint64_t count = list.size() < 8 ? LmdbTree::kNoPage : load_native<uint64_t>(list.data());
-  if (count > list.size() / 8 - 1) return damaged(frame.number, "the free page list is truncated");
+  if (count > list.size() / 8 - 1) return damaged(page, "the free page list is truncated");
   uint64_t above = LmdbTree::kNoPage;
   for (uint64_t i = 1; i <= count; ++i) {
-    uint64_t page = load_native<uint64_t>(list.data() + 8 * i);
-    if (page >= above) return damaged(frame.number, "the free page list is out of order");
-    above = page;
-    TRY_STATUS(take(page, 1, "a free page"));
+    const auto listed = load_native<uint64_t>(list.data() + 8 * i);
+    if (listed >= above) return damaged(page, "the free page list is out of order");
+    above = listed;
+    TRY_STATUS(take(listed, 1, "a free page"));
   }
   return {};
 }
 
-Status LmdbCheck::add_database(const Frame& frame, const LmdbNode& node) {
+Status LmdbCheck::add_database(uint64_t page, const LmdbNode& node) {
   if (node.flags != LmdbNode::kDatabase || node.value.size() != LmdbTree::kBytes)
-    return damaged(frame.number, "invalid database record");
+    return damaged(page, "invalid database record");
   const LmdbTree db = LmdbTree::parse(node.value.data());
-  if (db.flags != 0) return damaged(frame.number, "unexpected database flags");
+  if (db.flags != 0) return damaged(page, "unexpected database flags");
   RowKind kind;
   if (node.key == "rows")
     kind = RowKind::kRoot;
@@ -160,20 +164,30 @@ Status LmdbCheck::add_database(const Frame& frame, const LmdbNode& node) {
   else if (node.key == "meta")
     kind = RowKind::kMeta;
   else
-    return damaged(frame.number, "reference to an unknown database");
+    return damaged(page, "reference to an unknown database");
   trees_.push_back({Kind::kRows, db, kind});
   return {};
 }
 
-// Reads a page, or leaves one. REQUIRES: a tree is left.
+// Reads a page or a long value, or changes the level. REQUIRES: a tree is left.
 Status LmdbCheck::advance() {
-  if (!begun_) return begin_tree();
-  if (stack_.empty()) return end_tree();
-  Frame& top = stack_.back();
-  if (!top.leaf && top.at < top.nodes) return descend(top);
-  const Frame done = std::move(top);
-  stack_.pop_back();
-  return done.leaf ? check_leaf(done) : Status();
+  if (levels_.empty()) return begin_tree();
+  LmdbSweep& here = levels_[level_];
+  const bool at_values = level_ + 1 == levels_.size();
+  if (!at_values && !levels_[level_ + 1].empty() &&
+      (here.empty() || levels_[level_ + 1].memory_bytes() >= sweep_bytes_)) {
+    ++level_;
+    return {};
+  }
+  if (here.empty()) {
+    if (level_ == 0) return end_tree();
+    --level_;
+    return {};
+  }
+  const LmdbSweep::Stop stop = here.next(*file_);
+  TRY_STATUS(at_values ? check_long_value(stop) : check_page(stop));
+  here.pop();
+  return {};
 }
 
 Result<bool> LmdbCheck::step(uint64_t bytes) {
@@ -195,7 +209,6 @@ Result<LmdbCheck::Outline> LmdbCheck::outline() {
 
 Result<LmdbCheck::Found> check_lmdb_file(const std::string& file) {
   TRY(std::unique_ptr<LmdbCheck> check, LmdbCheck::open(file, std::nullopt));
-  check->read_ahead();
   for (bool done = false; !done;) {
     TRY(done, check->step(kGiB));
   }

@@ -5,10 +5,14 @@
 // of the keys, that each page is used once, and the number of rows
 // (docs/internals/formats/metadata.md, Checking).
 //
+// It reads a tree level by level, and each level in the order of the file. A level whose page list
+// exceeds the memory takes several sweeps over the file: about one for every 60 times that memory.
+//
 // Blocks.
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -19,6 +23,7 @@
 #include "base/core/result.h"
 #include "store/meta/lmdb_file.h"
 #include "store/meta/lmdb_row.h"
+#include "store/meta/lmdb_sweep.h"
 
 namespace covey {
 
@@ -27,9 +32,12 @@ class LmdbCheck {
   // As LmdbFile::open.
   static Result<std::unique_ptr<LmdbCheck>> open(std::string file,
                                                  std::optional<uint64_t> transaction);
-  explicit LmdbCheck(std::shared_ptr<const LmdbFile> file);
+  // `sweep_bytes`: memory for the page list of one level; 0: a 32nd of this machine's.
+  explicit LmdbCheck(std::shared_ptr<const LmdbFile> file, uint64_t sweep_bytes = 0);
 
-  void read_ahead() const { file_->read_ahead(); }
+  // If set, it gets each intact entry of the database "rows", in no particular order.
+  std::function<void(std::string_view lmdb_key, std::string_view value)> on_row;
+
   // Goes on for about so many bytes. True: everything was read, and nothing is wrong. Errors:
   // kCorrupt (says where; then nothing of the file is to be relied on).
   Result<bool> step(uint64_t bytes);
@@ -54,21 +62,18 @@ class LmdbCheck {
     RowKind rows = RowKind::kRoot;
     LmdbTree found{};  // what is there
   };
-  struct Frame : LmdbPage {
-    size_t at = 0;
-  };
 
   Status take(uint64_t page, uint64_t count, const char* as);
   Status advance();
   Status begin_tree();
   Status end_tree();
-  Status enter(uint64_t page);
-  Status descend(Frame& frame);
-  Status check_leaf(const Frame& frame);
-  Status check_entry(const Frame& frame, const LmdbNode& node);
-  Result<std::string_view> value_of(const Frame& frame, const LmdbNode& node);
-  Status check_free(const Frame& frame, std::string_view list);
-  Status add_database(const Frame& frame, const LmdbNode& node);
+  Status check_page(const LmdbSweep::Stop& stop);
+  Status check_keys(const LmdbPage& page, const LmdbSweep::Stop& stop) const;
+  Status check_entry(const LmdbPage& page, const LmdbNode& node);
+  Status check_long_value(const LmdbSweep::Stop& stop);
+  Status check_value(uint64_t page, std::string_view key, std::string_view value);
+  Status check_free(uint64_t page, std::string_view list);
+  Status add_database(uint64_t page, const LmdbNode& node);
   bool before(std::string_view a, std::string_view b) const;
   tl::unexpected<Error> damaged(uint64_t page, std::string_view how) const {
     return file_->damaged(page, how);
@@ -77,10 +82,10 @@ class LmdbCheck {
   std::shared_ptr<const LmdbFile> file_;
   std::vector<bool> used_;   // pages of the file
   std::vector<Tree> trees_;  // the first one is under way, the others follow
-  std::vector<Frame> stack_;
-  bool begun_ = false;  // the first tree
-  std::string last_;    // key of the tree under way
-  std::string floor_;   // no later key is below it
+  uint64_t sweep_bytes_;
+  // What is left of each level of the first tree, then of its long values. Empty: not begun.
+  std::vector<LmdbSweep> levels_;
+  size_t level_ = 0;  // being read; the deeper ones are being collected
   std::string overflow_;
   Found found_;
 };

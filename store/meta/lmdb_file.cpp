@@ -12,7 +12,6 @@
 
 #include "base/core/limits.h"
 #include "base/os/descriptors.h"
-#include "base/os/resources.h"
 
 namespace covey {
 namespace {
@@ -26,7 +25,8 @@ constexpr uint16_t kIntegerKey = 0x08, kNoSubdir = 0x4000;  // of the free list'
 constexpr uint64_t kPageBytesMin = 512, kPageBytesMax = 64 * kKiB;
 // The last pages of a transaction may be free again before they are written.
 constexpr uint64_t kUnwrittenPagesMax = 64 * 1024;
-constexpr uint64_t kReadAheadBytes = kMiB;
+// Linux cuts a longer request to the device's limit, which may be this low.
+constexpr uint64_t kPrefetchBytesMax = 128 * kKiB;
 
 size_t even(size_t n) { return (n + 1) & ~size_t{1}; }
 
@@ -140,21 +140,19 @@ Status LmdbFile::open_file(std::optional<uint64_t> transaction) {
   return {};
 }
 
-void LmdbFile::read_ahead() const {
-  const uint64_t bytes = pages_ * state_.page_bytes;
-  if (bytes > own_resources().memory_bytes / 4) return;
-  std::vector<char> buffer(kReadAheadBytes);
-  for (uint64_t at = 0; at < bytes; at += buffer.size())
-    if (::pread(fd_, buffer.data(), buffer.size(), static_cast<off_t>(at)) <= 0) return;
-}
-
 void LmdbFile::read_at_random() const { (void)::posix_fadvise(fd_, 0, 0, POSIX_FADV_RANDOM); }
 
 void LmdbFile::prefetch(const LmdbPage& branch, size_t first_node, size_t count) const {
   for (size_t i = first_node; i < std::min(first_node + count, branch.nodes); ++i)
     if (const uint64_t page = branch.node(i).size; page < pages_)
-      (void)::posix_fadvise(fd_, static_cast<off_t>(page * state_.page_bytes),
-                            static_cast<off_t>(state_.page_bytes), POSIX_FADV_WILLNEED);
+      prefetch(page * state_.page_bytes, (page + 1) * state_.page_bytes);
+}
+
+void LmdbFile::prefetch(uint64_t begin, uint64_t end) const {
+  for (uint64_t at = begin; at < end; at += kPrefetchBytesMax)
+    (void)::posix_fadvise(fd_, static_cast<off_t>(at),
+                          static_cast<off_t>(std::min(end - at, kPrefetchBytesMax)),
+                          POSIX_FADV_WILLNEED);
 }
 
 Result<LmdbPage> LmdbFile::page(uint64_t number, bool leaf) const {

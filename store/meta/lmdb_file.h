@@ -85,13 +85,12 @@ class LmdbFile {
   const std::string& name() const { return name_; }
   uint64_t pages() const { return pages_; }
 
-  // Reads the whole file once in its order, so that a check finds it in memory: look-ups in the
-  // order of the keys would be random to the disk. Does nothing when it is large for this machine.
-  void read_ahead() const;
   // From now on the kernel reads no more than is asked for.
   void read_at_random() const;
   // Asks the disk for the pages below these nodes of a branch, all at once, and does not wait.
   void prefetch(const LmdbPage& branch, size_t first_node, size_t count) const;
+  // The same for the bytes in [begin, end). An unreadable sector among them is no error.
+  void prefetch(uint64_t begin, uint64_t end) const;
   // Errors of these: kCorrupt.
   Result<LmdbPage> page(uint64_t number, bool leaf) const;
   // The first page of a node's long value. The value ends within the file.

@@ -56,7 +56,9 @@ class Lmdb : public FoldTarget {
   bool roomy() const override { return space_->roomy(); }
   bool room_for_repair() const override { return space_->room_for_repair(); }
   Task<void> make_room() override;
-  std::unique_ptr<FoldCursor> long_cursor() override;
+  // Keeps the present state from being overwritten while it lives. As scan(), but in key order.
+  std::unique_ptr<FoldCursor> long_cursor();
+  Result<std::unique_ptr<FoldCheck>> scan(RowSink each) override;
   Result<std::unique_ptr<FoldCheck>> check() override;
   Task<void> aside(std::function<void()> work) override;
   bool wants_cursors_back() const override { return moving_; }

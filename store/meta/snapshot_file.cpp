@@ -5,6 +5,7 @@
 
 #include "base/async/work_budget.h"
 #include "base/core/limits.h"
+#include "store/meta/row_sorter.h"
 #include "store/meta/snapshots.h"
 
 namespace covey {
@@ -21,18 +22,6 @@ std::vector<Blob> one_piece(std::string bytes) {
   return pieces;
 }
 
-// The rows from where the cursor stands that fit into one piece.
-struct Filled {
-  std::string payload;
-  uint32_t rows = 0;
-};
-Filled fill_piece(FoldCursor& cursor) {
-  Filled filled;
-  for (; cursor.valid() && filled.payload.size() < kPieceBytes; cursor.next(), ++filled.rows)
-    append_row(filled.payload, cursor.key(), cursor.value());
-  return filled;
-}
-
 // The size of a snapshot is not known in advance, and the journal usually shares its disk.
 Task<Status> check_reserve(Disk& disk, std::string folder) {
   CO_TRY(const DiskSpace space, co_await disk.space(folder));
@@ -41,30 +30,67 @@ Task<Status> check_reserve(Disk& disk, std::string folder) {
                  "not enough space for the snapshot in " + folder + "; free up space on that disk");
 }
 
-Task<Status> write_rows(Disk& disk, Clock& clock, SnapshotSource& source, KvSnapshot& snapshot,
-                        std::string path, uint64_t bytes_per_second) {
-  CO_TRY(std::unique_ptr<File> file, co_await disk.open(path, Disk::Open::kCreate));
-  FoldTarget& target = source.target;
-  FoldCursor& cursor = *source.cursor;
-  const std::string header = encode_snapshot_header(snapshot);
-  WorkBudget budget(clock, nullptr, {.bytes_per_second = bytes_per_second});
-  uint64_t at = header.size(), synced = 0;
-  CO_TRY_STATUS(co_await file->write(0, one_piece(header)));
-  bool first = true;
-  for (uint32_t number = 0;; ++number) {
-    Filled filled;
-    std::function<void()> step = [&filled, &cursor, &first] {
-      if (std::exchange(first, false)) cursor.seek({});
-      filled = fill_piece(cursor);
+tl::unexpected<Error> snapshot_is_in_the_way() {
+  return fail(ErrorCode::kOverloaded, "the metadata store is busy; try again");
+}
+
+// Keeps a snapshot's speed, and ends it when it is no longer wanted.
+struct SnapshotPace {
+  const SnapshotSource& source;
+  WorkBudget budget;
+
+  Task<Status> after(uint64_t bytes, bool haste) {
+    if (source.cancelled) co_return snapshot_is_in_the_way();
+    if (!haste) co_return co_await budget.rest(bytes);
+    budget.begin();
+    co_return Status();
+  }
+};
+
+// The target is held only for this part.
+Task<Status> sort_rows(Disk& disk, SnapshotPace& pace, RowSorter& sorter, std::string folder) {
+  FoldTarget& target = pace.source.target;
+  RowSink each = [&sorter](std::string_view key, std::string_view value) {
+    sorter.add(key, value);
+  };
+  CO_TRY(std::unique_ptr<FoldCheck> scan, target.scan(std::move(each)));
+  for (uint64_t read = kPieceBytes;; read += kPieceBytes) {
+    Result<bool> done = false;
+    std::function<void()> step = [&scan, &sorter, &done] {
+      done = scan->step(kPieceBytes);
+      if (done && (*done || sorter.is_full())) sorter.sort();
     };
     co_await target.aside(std::move(step));
-    CO_TRY_STATUS(cursor.status());
-    if (target.wants_cursors_back() || source.cancelled)
-      co_return fail(ErrorCode::kOverloaded, "the metadata store is busy; try again");
-    bool last = filled.rows == 0;
-    snapshot.rows += filled.rows;
+    if (!done) co_return tl::unexpected<Error>(done.error());
+    if (*done) co_return Status();
+    if (target.wants_cursors_back()) co_return snapshot_is_in_the_way();
+    if (sorter.is_full()) {
+      CO_TRY_STATUS(co_await check_reserve(disk, folder));
+      CO_TRY_STATUS(co_await sorter.spill());
+    }
+    CO_TRY_STATUS(co_await pace.after(kPieceBytes, target.wants_haste(read)));
+  }
+}
+
+Task<Status> write_rows(Disk& disk, Clock& clock, const SnapshotSource& source,
+                        KvSnapshot& snapshot, std::string path, uint64_t bytes_per_second) {
+  // The rows pass twice: into the sorter, and out of it.
+  SnapshotPace pace{source, WorkBudget(clock, nullptr, {.bytes_per_second = 2 * bytes_per_second})};
+  RowSorter sorter(disk, path + ".runs", source.sort_bytes);
+  CO_TRY_STATUS(co_await sort_rows(disk, pace, sorter, folder_of(path)));
+  CO_TRY_STATUS(co_await sorter.begin_merge());
+  Status gone = co_await disk.remove(path);
+  if (!gone && !gone.is(ErrorCode::kNotFound)) co_return gone;
+  CO_TRY(std::unique_ptr<File> file, co_await disk.open(path, Disk::Open::kCreate));
+  const std::string header = encode_snapshot_header(snapshot);
+  uint64_t at = header.size(), synced = 0;
+  CO_TRY_STATUS(co_await file->write(0, one_piece(header)));
+  for (uint32_t number = 0;; ++number) {
+    CO_TRY(RowSorter::Rows rows, co_await sorter.next(kPieceBytes));
+    const bool last = rows.count == 0;
+    snapshot.rows += rows.count;
     std::string piece = last ? encode_end(header, number, snapshot.rows)
-                             : encode_piece(header, number, filled.rows, std::move(filled.payload));
+                             : encode_piece(header, number, rows.count, std::move(rows.payload));
     const size_t bytes = piece.size();
     CO_TRY_STATUS(co_await file->write(at, one_piece(std::move(piece))));
     at += bytes;
@@ -77,18 +103,14 @@ Task<Status> write_rows(Disk& disk, Clock& clock, SnapshotSource& source, KvSnap
     if (synced == at) {
       CO_TRY_STATUS(co_await check_reserve(disk, folder_of(path)));
     }
-    if (target.wants_haste(at)) {
-      budget.begin();
-    } else {
-      CO_TRY_STATUS(co_await budget.rest(bytes));
-    }
+    CO_TRY_STATUS(co_await pace.after(bytes, false));
   }
   snapshot.bytes = at;
   co_return Status();
 }
 
 Status take_rows(std::string_view payload, uint32_t rows, std::string& last_key,
-                 const SnapshotSink& each) {
+                 const RowSink& each) {
   for (uint32_t n = 0; n < rows; ++n) {
     std::optional<SnapshotRow> row = take_row(payload);
     if (!row) return fail(ErrorCode::kCorrupt, "malformed row");
@@ -101,7 +123,7 @@ Status take_rows(std::string_view payload, uint32_t rows, std::string& last_key,
              : fail(ErrorCode::kCorrupt, "unexpected data after the last row of a chunk");
 }
 
-Task<Result<KvSnapshot>> read_all(File& file, const SnapshotSink& each,
+Task<Result<KvSnapshot>> read_all(File& file, const RowSink& each,
                                   std::function<Task<Status>()>& after_piece) {
   CO_TRY(Blob header, co_await file.read(0, kSnapshotHeaderBytes));
   CO_TRY(KvSnapshot snapshot, decode_snapshot_header(header.view()));
@@ -152,10 +174,7 @@ Task<Result<KvSnapshot>> write_snapshot(Disk& disk, Clock& clock, SnapshotSource
                                         KvSnapshot snapshot, std::string path,
                                         uint64_t bytes_per_second) {
   const std::string fresh = path + ".new";
-  Status gone = co_await disk.remove(fresh);
-  if (!gone && !gone.is(ErrorCode::kNotFound)) co_return tl::unexpected<Error>(gone.error());
   Status done = co_await write_rows(disk, clock, source, snapshot, fresh, bytes_per_second);
-  source.cursor.reset();
   if (done) {
     std::function<Task<Status>()> go_on = [&source] { return unless(source.cancelled); };
     auto found = co_await read_snapshot(disk, fresh, {}, std::move(go_on));
@@ -170,7 +189,7 @@ Task<Result<KvSnapshot>> write_snapshot(Disk& disk, Clock& clock, SnapshotSource
   co_return tl::unexpected<Error>(done.error());
 }
 
-Task<Result<KvSnapshot>> read_snapshot(Disk& disk, std::string path, SnapshotSink each,
+Task<Result<KvSnapshot>> read_snapshot(Disk& disk, std::string path, RowSink each,
                                        std::function<Task<Status>()> after_piece) {
   CO_TRY(std::unique_ptr<File> file, co_await disk.open(path, Disk::Open::kRead));
   auto found = co_await read_all(*file, each, after_piece);
@@ -207,7 +226,7 @@ struct Restorer {
 Task<Result<KvSnapshot>> restore_snapshot(Disk& disk, std::string path, FoldTarget& target) {
   CO_TRY(KvSnapshot header, co_await read_snapshot_header(disk, path));
   Restorer into{target, {header.sequence, header.generation}};
-  SnapshotSink each = [&into](std::string_view key, std::string_view value) {
+  RowSink each = [&into](std::string_view key, std::string_view value) {
     into.table->set(std::string(key), std::string(value), 0);
   };
   std::function<Task<Status>()> after = [&into] { return into.fold_if(kFoldBytes); };

@@ -8,16 +8,19 @@
 
 #include "base/async/clock.h"
 #include "base/async/disk.h"
+#include "base/core/limits.h"
 #include "store/meta/fold_target.h"
 #include "store/meta/snapshot_format.h"
 
 namespace covey {
 
-// The cursor is a long one of the target, made in the turn in which what it covers was read.
+// If the rows exceed this memory, sorting them takes as much disk space as the snapshot.
+inline constexpr uint64_t kSnapshotSortBytes = 32 * kMiB;
+
 struct SnapshotSource {
-  FoldTarget& target;
-  std::unique_ptr<FoldCursor> cursor;
+  FoldTarget& target;     // its scan begins before write_snapshot() first suspends
   const bool& cancelled;  // asked now and then; lives as long as the work
+  uint64_t sort_bytes = kSnapshotSortBytes;
 };
 
 // Writes the source's rows to `path`, at most so fast, and reads it back before it bears that name
@@ -27,13 +30,10 @@ Task<Result<KvSnapshot>> write_snapshot(Disk& disk, Clock& clock, SnapshotSource
                                         KvSnapshot snapshot, std::string path,
                                         uint64_t bytes_per_second);
 
-// Called with each row, in order; what it borrows lives until it returns.
-using SnapshotSink = std::function<void(std::string_view key, std::string_view value)>;
-
-// Reads a whole snapshot and checks all of it. Rows reach `each` as they are read: of a file that
-// turns out to be damaged, too. `after_piece` may do something slow with them. Errors: kNotFound,
-// kCorrupt, kInvalid (a format of the future), kIo.
-Task<Result<KvSnapshot>> read_snapshot(Disk& disk, std::string path, SnapshotSink each,
+// Reads a whole snapshot and checks all of it. Rows reach `each` in order as they are read: of a
+// file that turns out to be damaged, too. `after_piece` may do something slow with them. Errors:
+// kNotFound, kCorrupt, kInvalid (a format of the future), kIo.
+Task<Result<KvSnapshot>> read_snapshot(Disk& disk, std::string path, RowSink each,
                                        std::function<Task<Status>()> after_piece = {});
 
 // The header only.

@@ -13,6 +13,7 @@ namespace covey {
 namespace {
 
 constexpr size_t kKept = 2;
+constexpr const char* kLeftoverEndings[] = {"", ".new"};
 constexpr Duration kSnapshotTick = std::chrono::seconds(1);
 // What is left free for others: a 20th of the file system, within these bounds.
 constexpr uint64_t kReserveMin = 192 * kMiB, kReserveMax = 4 * kGiB;
@@ -152,10 +153,16 @@ Task<Status> Snapshots::prune(size_t snapshots) {
 }
 
 Task<Result<KvSnapshot>> Snapshots::make() {
+  std::string fresh = folders_.snapshots() + "/next";
+  for (const char* ending : kLeftoverEndings) {  // a crash leaves these, and their space is needed
+    Status gone = co_await runtime_.disk.remove(fresh + ending);
+    if (!gone && !gone.is(ErrorCode::kNotFound)) co_return tl::unexpected<Error>(gone.error());
+  }
   CO_TRY(DiskSpace space, co_await runtime_.disk.space(folders_.top));
   // How large it will be is not known before; the last one is a good guess.
-  uint64_t wanted = snapshot_reserve(space.total_bytes) +
-                    (kept_.empty() ? uint64_t{kMiB} : kept_.back().covers.bytes * 3 / 2);
+  const uint64_t expected = kept_.empty() ? uint64_t{kMiB} : kept_.back().covers.bytes * 3 / 2;
+  const uint64_t for_sorting = expected > kSnapshotSortBytes ? kept_.back().covers.bytes : 0;
+  uint64_t wanted = snapshot_reserve(space.total_bytes) + expected + for_sorting;
   if (runtime_.clock.now() < too_little_until_)
     wanted = std::max(wanted, too_little_bytes_ + too_little_bytes_ / 4);
   if (space.free_bytes < wanted)
@@ -164,10 +171,7 @@ Task<Result<KvSnapshot>> Snapshots::make() {
         fmt::format(
             "{} has {} MiB free, but a snapshot requires {} MiB; free up space on that disk",
             folders_.top, space.free_bytes / kMiB, wanted / kMiB));
-  std::string fresh = folders_.snapshots() + "/next";
-  Status gone = co_await runtime_.disk.remove(fresh);
-  if (!gone && !gone.is(ErrorCode::kNotFound)) co_return tl::unexpected<Error>(gone.error());
-  // Rows that vanished from a damaged page are not missed by the snapshot.
+  // Only the verifier reports damage to the node, which then replaces its metadata.
   CO_TRY_STATUS(co_await verifier_.pass());
   Result<KvSnapshot> written = co_await kv_.snapshot(fresh, settings_.bytes_per_second);
   too_little_bytes_ = written.is(ErrorCode::kNoSpace) ? space.free_bytes : 0;

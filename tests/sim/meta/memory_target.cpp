@@ -48,20 +48,24 @@ class MemoryCursor : public FoldCursor {
   std::map<std::string, std::string, std::less<>>::const_iterator at_;
 };
 
-// Of a copy of the rows.
-class MemoryCopyCursor : public FoldCursor {
+// Of a copy of the rows, backwards, because a scan promises no order.
+class MemoryScan : public FoldCheck {
  public:
-  explicit MemoryCopyCursor(const MemoryRows& rows) : rows_(rows), cursor_(rows_) {}
-  void seek(std::string_view key) override { cursor_.seek(key); }
-  void next() override { cursor_.next(); }
-  bool valid() const override { return cursor_.valid(); }
-  std::string_view key() const override { return cursor_.key(); }
-  std::string_view value() const override { return cursor_.value(); }
-  Status status() const override { return cursor_.status(); }
+  MemoryScan(const MemoryRows& rows, RowSink each)
+      : rows_(rows), each_(std::move(each)), at_(rows_.rows.rbegin()) {}
+  Result<bool> step(uint64_t bytes) override {
+    for (uint64_t read = 0; read < bytes && at_ != rows_.rows.rend(); ++at_) {
+      if (rows_.damaged.contains(at_->first)) return damaged_row(at_->first);
+      each_(at_->first, at_->second);
+      read += at_->first.size() + at_->second.size();
+    }
+    return at_ == rows_.rows.rend();
+  }
 
  private:
   const MemoryRows rows_;
-  MemoryCursor cursor_;
+  RowSink each_;
+  decltype(MemoryRows::rows)::const_reverse_iterator at_;
 };
 
 }  // namespace
@@ -134,8 +138,8 @@ Task<Status> MemoryTarget::fold(std::shared_ptr<const MemTable> rows, FoldPositi
   co_return Status();
 }
 
-std::unique_ptr<FoldCursor> MemoryTarget::long_cursor() {
-  return std::make_unique<MemoryCopyCursor>(rows_);
+Result<std::unique_ptr<FoldCheck>> MemoryTarget::scan(RowSink each) {
+  return std::make_unique<MemoryScan>(rows_, std::move(each));
 }
 
 Task<void> MemoryTarget::aside(std::function<void()> work) {

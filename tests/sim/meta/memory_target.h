@@ -65,7 +65,7 @@ class MemoryTarget : public FoldTarget {
   Task<Status> fold(std::shared_ptr<const MemTable> rows, FoldPosition position) override;
   bool roomy() const override { return rows_.roomy; }
   bool room_for_repair() const override { return rows_.room_for_repair; }
-  std::unique_ptr<FoldCursor> long_cursor() override;
+  Result<std::unique_ptr<FoldCheck>> scan(RowSink each) override;
   Task<void> aside(std::function<void()> work) override;
 
   // How long each transaction takes; nothing: a turn of the loop.

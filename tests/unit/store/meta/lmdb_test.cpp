@@ -129,6 +129,9 @@ TEST_CASE("a miss between intact neighbours is a miss") {
 
 TEST_CASE("a snapshot shows one moment, whatever is folded while it is written, and restores it") {
   LmdbFixture t;
+  uint64_t sort_bytes = 0;
+  SUBCASE("sorted in memory") { sort_bytes = kMiB; }
+  SUBCASE("sorted on the disk") { sort_bytes = kKiB; }
   REQUIRE(t.loop.run(t.host.disk.make_dir("/s")).has_value());
   KvSnapshot covers{.sequence = 7, .generation = 3, .rows = 0, .bytes = 0, .made_ms = 5};
   {
@@ -138,21 +141,21 @@ TEST_CASE("a snapshot shows one moment, whatever is folded while it is written, 
              1);  // long key, longer than a piece
     t.fold(*lmdb, std::move(rows));
     bool cancelled = false;
-    SnapshotSource source{*lmdb, lmdb->long_cursor(), cancelled};
+    SnapshotSource source{*lmdb, cancelled, sort_bytes};
     Scope scope;
     auto write = [](LmdbFixture& f, SnapshotSource from, KvSnapshot what) -> Task<void> {
-      auto made =
-          co_await write_snapshot(f.host.disk, f.loop, std::move(from), what, "/s/one", 64 * kKiB);
+      auto made = co_await write_snapshot(f.host.disk, f.loop, from, what, "/s/one", 64 * kKiB);
       REQUIRE(made.has_value());
       EXPECT(made->rows == 1001);
     };
-    scope.spawn(write(t, std::move(source), covers));
+    scope.spawn(write(t, source, covers));
     MemTable later;
     for (int n = 0; n < 1000; n += 2) later.set("key-" + std::to_string(10000 + n), {}, 2);
     later.set("later", "x", 2);
     t.fold(*lmdb, std::move(later));
     t.loop.run(scope.join());
     EXPECT(**lmdb->get("later") == "x");
+    EXPECT(*t.loop.run(t.host.disk.list("/s")) == std::vector<std::string>{"one"});
   }
   auto lmdb = t.open(t.dir.path() + "/copy.mdb");
   auto found = t.loop.run(restore_snapshot(t.host.disk, "/s/one", *lmdb));
@@ -260,6 +263,91 @@ bool reads_right(Lmdb& lmdb, const RowMap& all, SimRng& rng) {
 }
 
 }  // namespace
+
+namespace {
+
+Result<bool> check_in_sweeps(const std::string& file, uint64_t sweep_bytes) {
+  TRY(std::shared_ptr<const LmdbFile> opened, LmdbFile::open(file, std::nullopt));
+  return LmdbCheck(opened, sweep_bytes).step(kGiB);
+}
+
+}  // namespace
+
+TEST_CASE("a scan has each row once, and none from a free page") {
+  LmdbFixture t;
+  const std::string file = t.dir.path() + "/meta.mdb";
+  RowMap all = write_mixed_rows(t, file);
+  auto lmdb = t.open(file);
+  MemTable changes;
+  for (auto row = all.begin(); row != all.end(); ++row) {
+    if (t.rng.chance(0.3)) changes.set(row->first, {}, 2);
+  }
+  for (const auto& [key, row] : changes.rows()) all.erase(key);
+  for (int n = 0; n < 50; ++n) {  // these share one entry of the first level
+    const std::string key = std::string(n % 2 == 0 ? 511 : 1100, 'p') + std::to_string(n);
+    changes.set(key, all[key] = std::string(500, 'v'), 2);
+  }
+  changes.set(std::string(511, 'p'), all[std::string(511, 'p')] = "the prefix itself", 2);
+  t.fold(*lmdb, std::move(changes));
+  RowMap seen;
+  auto scan = lmdb->scan([&seen](std::string_view key, std::string_view value) {
+    EXPECT(seen.emplace(key, value).second);
+  });
+  REQUIRE(scan.has_value());
+  Result<bool> done = false;
+  while (done && !*done) done = (*scan)->step(4 * kKiB);
+  EXPECT(done.has_value());
+  EXPECT((seen == all));
+}
+
+TEST_CASE("the check reads the leaves in the order of the file") {
+  LmdbFixture t;
+  const std::string file = t.dir.path() + "/meta.mdb";
+  {
+    auto lmdb = t.open(file);
+    t.fold(*lmdb, thousand_rows());
+    // Each fold moves one leaf to the end of the file, since the cursor prevents any reuse.
+    const auto cursor = lmdb->long_cursor();
+    for (int n = 900; n >= 0; n -= 300) {
+      MemTable one;
+      one.set("key-" + std::to_string(10000 + n), "moved", 2);
+      t.fold(*lmdb, std::move(one));
+    }
+  }
+  auto check = LmdbCheck::open(file, std::nullopt);
+  REQUIRE(check.has_value());
+  std::vector<std::string> moved;
+  (*check)->on_row = [&moved](std::string_view key, std::string_view value) {
+    if (value == "moved") moved.emplace_back(key);
+  };
+  REQUIRE((*check)->step(kGiB).value_or(false));
+  EXPECT(moved == std::vector<std::string>{"key-10900", "key-10600", "key-10300", "key-10000"});
+}
+
+TEST_CASE("the check finds an intact page in another page's place, with any amount of memory") {
+  constexpr size_t kPage = 4096;
+  LmdbFixture t;
+  const std::string file = t.dir.path() + "/meta.mdb";
+  write_mixed_rows(t, file);
+  EXPECT(check_in_sweeps(file, 1).value_or(false));
+  std::ifstream in(file, std::ios::binary);
+  const std::string sound((std::istreambuf_iterator<char>(in)), {});
+  int caught = 0;
+  for (int n = 0; n < 300; ++n) {
+    // The pages keep their numbers and all counts stay right, so only the keys can tell.
+    const size_t a = kPage * (2 + t.rng.below(sound.size() / kPage - 2));
+    const size_t b = kPage * (2 + t.rng.below(sound.size() / kPage - 2));
+    std::string bytes = sound;
+    bytes.replace(a + 8, kPage - 8, sound, b + 8, kPage - 8);
+    bytes.replace(b + 8, kPage - 8, sound, a + 8, kPage - 8);
+    std::ofstream(file, std::ios::binary | std::ios::trunc) << bytes;
+    const bool passed = check_lmdb_file(file).has_value();
+    EXPECT(check_in_sweeps(file, 1).has_value() == passed);
+    caught += !passed;
+    if (passed) EXPECT(t.open(file)->verify().has_value());
+  }
+  EXPECT(caught > 150);
+}
 
 TEST_CASE("pages that are checked as they are read give no wrong answer after any flip") {
   LmdbFixture t;
