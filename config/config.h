@@ -97,7 +97,7 @@ struct Config {
   std::chrono::seconds lifecycle_day = std::chrono::hours(24);  // the length of a day for rules
   std::chrono::seconds scrub_interval{0};                       // 0: by the amount of data
   DayHours scrub_hours;
-  std::chrono::seconds metadata_check_interval = std::chrono::hours(1);
+  std::chrono::seconds metadata_check_interval{0};  // 0: by the size of the file
   std::chrono::seconds snapshot_interval = std::chrono::hours(24);
 
   SecretPlace secrets() const { return {secret_file, secret_file_key}; }

@@ -243,8 +243,9 @@ std::vector<Setting> disk_settings() {
        "The hours during which the scrub may run, in the node's time zone. An unfinished pass "
        "continues the next day.",
        kHoursAllowed, parsed(&Config::scrub_hours, parse_hours)},
-      {"metadata_check_interval", by_default(R"("1h")"), kRestart,
-       "How often all metadata is read and verified.",
+      {"metadata_check_interval", for_example(R"("1h")"), kRestart,
+       "How often all metadata is read and verified. Defaults to one hour for each GiB of the "
+       "metadata file, between 1 and 24 hours.",
        "a duration of at least ten seconds, such as \"1h\"",
        duration(&Config::metadata_check_interval, 10s)},
       {"snapshot_interval", by_default(R"("24h")"), kRestart,

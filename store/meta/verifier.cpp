@@ -9,27 +9,41 @@ namespace {
 constexpr Duration kVerifierTick = std::chrono::seconds(1);
 // A pass takes at most this part of its interval, as far as the fastest pace allows.
 constexpr double kPartOfInterval = 0.5;
+// About 10 TB a year, a tenth of what the scrub may read.
+constexpr uint64_t kCheckedBytesPerHour = kGiB, kCheckHoursMax = 24;
 
 }  // namespace
+
+Duration check_interval_for(uint64_t file_bytes) {
+  return std::chrono::hours(
+      std::clamp<uint64_t>(file_bytes / kCheckedBytesPerHour, 1, kCheckHoursMax));
+}
 
 Verifier::Verifier(Runtime runtime, Kv& kv, VerifierSettings settings)
     : runtime_(runtime),
       kv_(kv),
       settings_(std::move(settings)),
-      next_(runtime.clock.after(settings_.interval)),
+      next_(runtime.clock.after(interval(0))),
       verified_(settings_.verified) {}
 
 bool Verifier::due() const { return asked_ || runtime_.clock.now() >= next_; }
 
-// Bytes per second.
-Task<uint64_t> Verifier::pace() {
-  if (asked_) co_return settings_.bytes_per_second_max;
-  if (settings_.file.empty()) co_return settings_.bytes_per_second;
+Task<uint64_t> Verifier::file_bytes() {
+  if (settings_.file.empty()) co_return 0;
   auto file = co_await runtime_.disk.open(settings_.file, Disk::Open::kRead);
-  uint64_t bytes = file ? (*file)->size() : 0;
-  double within = std::chrono::duration<double>(settings_.interval).count() * kPartOfInterval;
-  auto wanted = static_cast<uint64_t>(static_cast<double>(bytes) / std::max(within, 1.0));
-  co_return std::clamp(wanted, settings_.bytes_per_second, settings_.bytes_per_second_max);
+  co_return file ? (*file)->size() : 0;
+}
+
+Duration Verifier::interval(uint64_t file_bytes) const {
+  return settings_.interval > Duration(0) ? settings_.interval : check_interval_for(file_bytes);
+}
+
+// Bytes per second.
+uint64_t Verifier::pace(uint64_t file_bytes) const {
+  if (asked_) return settings_.bytes_per_second_max;
+  double within = std::chrono::duration<double>(interval(file_bytes)).count() * kPartOfInterval;
+  auto wanted = static_cast<uint64_t>(static_cast<double>(file_bytes) / std::max(within, 1.0));
+  return std::clamp(wanted, settings_.bytes_per_second, settings_.bytes_per_second_max);
 }
 
 Task<Status> Verifier::pass() {
@@ -43,11 +57,12 @@ Task<Status> Verifier::pass() {
   running_ = true;
   const TimePoint begun = runtime_.clock.now();
   const WallTime begun_at = runtime_.clock.wall_now();
-  bytes_per_second_ = co_await pace();
+  const uint64_t bytes = co_await file_bytes();
+  bytes_per_second_ = pace(bytes);
   asked_ = false;
   last_ = co_await kv_.verify(bytes_per_second_);
   next_ = last_.is(ErrorCode::kOverloaded) ? runtime_.clock.after(settings_.retry)
-                                           : begun + settings_.interval;
+                                           : begun + interval(bytes);
   if (last_) {
     ++passes_;
     verified_ = begun_at;

@@ -19,8 +19,8 @@
 namespace covey {
 
 struct VerifierSettings {
-  Duration interval = std::chrono::hours(1);  // from the start of a pass to that of the next
-  Duration retry = std::chrono::minutes(1);   // after one that was interrupted
+  Duration interval{0};  // from the start of a pass to that of the next; 0: check_interval_for()
+  Duration retry = std::chrono::minutes(1);  // after one that was interrupted
   // A pass reads this fast, or faster where it would take most of its interval, up to the maximum.
   uint64_t bytes_per_second = 8 * kMiB, bytes_per_second_max = 64 * kMiB;
   // Its size says how much there is to read; empty: nothing is known of that.
@@ -28,6 +28,9 @@ struct VerifierSettings {
   WallTime verified;  // everything was checked then, before the store was opened; 0: never
   std::function<void()> passed = [] {};
 };
+
+// The default interval for a metadata file of this size.
+Duration check_interval_for(uint64_t file_bytes);
 
 class Verifier {
  public:
@@ -52,7 +55,9 @@ class Verifier {
 
  private:
   bool due() const;
-  Task<uint64_t> pace();
+  Task<uint64_t> file_bytes();
+  Duration interval(uint64_t file_bytes) const;
+  uint64_t pace(uint64_t file_bytes) const;
 
   Runtime runtime_;
   Kv& kv_;

@@ -150,6 +150,24 @@ TEST_CASE("a pass that would take too long is faster") {
   EXPECT(t.verifier->progress().took <= 6s);
 }
 
+TEST_CASE("the interval follows the size of the file, unless it is set") {
+  EXPECT(check_interval_for(0) == 1h);
+  EXPECT(check_interval_for(6 * kGiB) == 6h);
+  EXPECT(check_interval_for(100 * kGiB) == 24h);
+  VerifierSettings settings;
+  settings.file = "/meta.mdb";
+  int checks = 2;
+  SUBCASE("by default") {}
+  SUBCASE("set") { settings.interval = 1h, checks = 4; }
+  Fixture t(settings);
+  auto file = t.loop.run(t.host.disk.open("/meta.mdb", Disk::Open::kCreate));
+  REQUIRE(file.has_value());
+  REQUIRE(t.loop.run((*file)->allocate(2 * kGiB)).has_value());
+  t.run();
+  t.loop.run_for(270min);
+  EXPECT(t.target.checks == checks);
+}
+
 TEST_CASE("one that is asked for comes at once, as fast as may be") {
   Fixture t;
   t.run();
