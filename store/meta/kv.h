@@ -145,7 +145,7 @@ class Kv {
   // It is accepted while the disk is nearly full.
   virtual Status write_deferred(WriteBatch batch) = 0;
   // Visible at once and as a whole, but durable only after the next fold: a crash may lose all or
-  // some of its rows. For data that can be found again (committed flags, caches).
+  // some of its rows. For data that can be found again (queues, caches).
   virtual Status write_unlogged(WriteBatch batch) = 0;
   // The same for more rows than the tables in memory hold: folds first if they are full.
   Task<Status> write_bulk(WriteBatch batch);

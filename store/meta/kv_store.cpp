@@ -7,6 +7,7 @@
 #include "base/core/log.h"
 #include "base/core/seeded_bug.h"
 #include "store/meta/journal_recovery.h"
+#include "store/meta/patches.h"
 
 namespace covey {
 namespace {
@@ -93,7 +94,8 @@ Task<Status> KvStore::open() {
       options_.folds_later ? options_.table_bytes_max / 16 * 15 : options_.fold_bytes;
   for (size_t i = 0; i < found.size(); ++i) {
     std::function<void(uint64_t, WriteBatch)> sink = [this](uint64_t sequence, WriteBatch batch) {
-      if (SEEDED_BUG("changelog-replay-unlogged")) return rows_.apply(std::move(batch));
+      if (SEEDED_BUG("changelog-replay-unlogged")) return rows_.apply(std::move(batch), 0);
+      rows_.apply(patched_rows(*this, batch), 0);
       rows_.apply_journaled(std::move(batch), sequence);
     };
     CO_TRY_STATUS(co_await recovery.replay(i, std::move(sink)));
@@ -219,6 +221,7 @@ Status KvStore::enqueue(WriteBatch batch, Sync sync) {
   }
   small_.count(batch);
   const KvVersion version = rows_.visible() + 1;
+  if (sync == Sync::kNow) awaited_ = version;
   queue_.add(batch, version);
   rows_.apply_journaled(std::move(batch), version);
   rows_.start_fold_if_due();
@@ -235,7 +238,8 @@ Status KvStore::write_unlogged(WriteBatch batch) {
                 "the metadata tables are full");
   }
   if (!closing_) small_.count(batch);
-  rows_.apply(std::move(batch));
+  // With the version of a deferred batch, reading the rows would cause a sync.
+  rows_.apply(std::move(batch), awaited_);
   rows_.start_fold_if_due();
   return {};
 }

@@ -91,6 +91,7 @@ class KvStore : public Kv {
   ColdReads cold_;
   FoldedReads folded_;
   GroupQueue queue_;
+  KvVersion awaited_ = 0;      // of the last batch that was not deferred
   size_t allowance_used_ = 0;  // bytes, see WriteBatch::use_allowance()
   bool committing_ = false, closing_ = false;
   bool damage_told_ = false;

@@ -49,18 +49,18 @@ void UnfoldedRows::apply_journaled(WriteBatch batch, KvVersion version) {
   visible_ = version;
   WriteBatch pages;
   log_.follow(batch, pages);
-  apply(std::move(batch)), apply(std::move(pages));
+  apply(std::move(batch), version), apply(std::move(pages), version);
 }
 
-void UnfoldedRows::apply(WriteBatch batch) {
+void UnfoldedRows::apply(WriteBatch batch, KvVersion version) {
   for (WriteBatch::Op& op : batch.ops())
-    active_->set(std::move(op.key), std::move(op.value), visible_);
+    active_->set(std::move(op.key), std::move(op.value), version);
 }
 
 std::shared_ptr<const MemTable> UnfoldedRows::freeze(uint64_t sequence) {
   WriteBatch logs;
   log_.save(sequence, logs);
-  apply(std::move(logs));
+  apply(std::move(logs), 0);
   return std::exchange(active_, std::make_shared<MemTable>());
 }
 

@@ -35,9 +35,10 @@ class UnfoldedRows {
   std::unique_ptr<KvIterator> scan(std::string begin, std::string end);
   KvVersion visible() const { return visible_; }
 
-  // Make a batch visible. `version`: the next one.
+  // Makes a batch visible. `version`: the next one.
   void apply_journaled(WriteBatch batch, KvVersion version);
-  void apply(WriteBatch batch);
+  // The same without the journal. `version`: what a reader of these rows has to wait for.
+  void apply(WriteBatch batch, KvVersion version);
   size_t bytes() const { return active_->bytes() + (folding_ ? folding_->bytes() : 0); }
 
   // ---- Folding

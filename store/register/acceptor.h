@@ -74,7 +74,7 @@ class Acceptor {
   Outcome read_attachment(PartitionId partition, const VersionId& owner, std::string_view suffix);
   Outcome fence(PartitionId partition, const Fence& fence);
 
-  // Marks rows that are still of that rank as committed (batch: for write_unlogged).
+  // Marks rows that are still of that rank as committed (batch: for write_patched).
   WriteBatch committed(const std::vector<CommitNotice>& notices);
 
   // This replica still lacks the row, or a later one. Errors: kCorrupt.

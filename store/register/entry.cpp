@@ -154,6 +154,8 @@ void mark_committed(std::string& bytes) {
   bytes[kFlagsOffset] = static_cast<char>(bytes[kFlagsOffset] | kCommittedFlag);
 }
 
+size_t committed_flag_offset() { return kFlagsOffset; }
+
 std::string encode_partition_state(const PartitionState& state) {
   std::string out;
   Writer w(out);

@@ -70,6 +70,7 @@ Result<EntryView> view_entry(std::string_view bytes);
 
 // Sets the committed flag of an encoded entry in place. REQUIRES: view_entry() accepts it.
 void mark_committed(std::string& bytes);
+size_t committed_flag_offset();  // of the byte that this changes
 
 // The promise of a replica for a partition.
 struct PartitionState {

@@ -5,6 +5,7 @@
 
 #include "base/core/check.h"
 #include "base/core/seeded_bug.h"
+#include "store/meta/patches.h"
 
 namespace covey {
 namespace {
@@ -200,7 +201,8 @@ Task<bool> Replica::completes_quorum(PartitionId partition, BlockUnderWay block)
 void Replica::mark_committed(const std::vector<CommitNotice>& notices) {
   for (const CommitNotice& notice : notices) on_chosen(notice.key, notice.rank);
   WriteBatch batch = acceptor_.committed(notices);
-  if (!batch.empty()) (void)kv_.write_unlogged(std::move(batch));
+  // A cursor passes a row once it is marked, so a crash must not keep the cursor but lose the mark.
+  if (!batch.empty()) (void)write_patched(kv_, std::move(batch), committed_flag_offset());
 }
 
 Task<void> Replica::relief(TimePoint deadline) {

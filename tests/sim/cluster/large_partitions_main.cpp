@@ -188,6 +188,18 @@ void power_cuts_scan_nothing(LargeCluster& c) {
   }
 }
 
+// No comparison would meet these rows again, because the cursors have passed them.
+void a_power_cut_keeps_the_committed_flags(LargeCluster& c) {
+  c.fill();
+  EXPECT(c.loop.run(c.at(2).kv().fold()).has_value());
+  c.put_range(kObjects, 3);
+  c.loop.run_for(1min);
+  c.nodes[2]->crash(SimNode::Crash::kPower);
+  c.start(2);
+  for (const auto& [key, rank] : c.heads(2))
+    EXPECT(view_entry((*c.at(2).kv().get(key))->bytes)->committed);
+}
+
 void a_lacking_partition_is_not_inherited(LargeCluster& c) {
   c.fill();
   c.net.script = [&c](const NodeId& from, const NodeId& to, bool reply, const std::string& head) {
@@ -403,6 +415,7 @@ constexpr Scenario kScenarios[] = {
     {"missed writes", missed_writes_arrive_before_healthy, "changelog-blocks-unchecked"},
     {"block out of reach", a_block_out_of_reach_is_not_healthy},
     {"power cuts", power_cuts_scan_nothing, "changelog-replay-unlogged"},
+    {"committed flags", a_power_cut_keeps_the_committed_flags, "checkpoint-marks-lost"},
     {"lacking at the cut", a_lacking_partition_is_not_inherited, "checkpoint-keeps-incomplete"},
     {"older metadata", older_metadata_replays_the_logs},
     {"missing pages", a_log_without_its_pages_is_discarded, "changelog-damage-kept"},

@@ -66,9 +66,14 @@ class Placement {
     for (SimNode* node : nodes) {
       Rows mine = rows_of(*node);
       if (std::string wrong = miscounted(*node, partition_); !wrong.empty()) complain(*node, wrong);
-      if (mine != first)
-        complain(*node, fmt::format("{} rows, and n{} has {} or others", mine.size(),
-                                    nodes[0]->number, first.size()));
+      if (mine != first) {
+        Rows differing;
+        std::ranges::set_symmetric_difference(mine, first,
+                                              std::inserter(differing, differing.end()));
+        complain(*node,
+                 fmt::format("{} rows, but n{} has {}; the first difference is at {}", mine.size(),
+                             nodes[0]->number, first.size(), hex_encode(differing.begin()->first)));
+      }
       for (auto& [place, rank] : mine)
         if (auto table = static_cast<TableId>(place[0]);
             table == TableId::kHeads || table == TableId::kVersions)

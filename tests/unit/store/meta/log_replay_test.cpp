@@ -4,6 +4,7 @@
 
 #include "store/meta/change_log.h"
 #include "store/meta/keyspace.h"
+#include "store/meta/patches.h"
 #include "tests/unit/store/block/block_node.h"
 
 using namespace covey;
@@ -80,6 +81,27 @@ TEST_CASE("change log: logs that the last fold has not saved are ignored") {
   ++t.node.rows.position->sequence;  // an older release has folded "b"
   t.start();
   EXPECT_FALSE(t.log().contains(0, begin));
+}
+
+TEST_CASE("a replayed patch changes only the version of the row that it was made for") {
+  LoggedStore t(1);
+  const std::string key = LoggedStore::head("a").ops().front().key;
+  REQUIRE(t.put("a"));
+  REQUIRE(t.loop.run(t.node.kv->fold()));
+  WriteBatch patched;
+  patched.put(key, "raw");
+  REQUIRE(write_patched(*t.node.kv, std::move(patched), 1));
+  REQUIRE(t.put("b"));
+  t.node.cut_power();
+  const MemoryRows folded = t.node.rows;
+  t.node.options.boot = 1;  // so that the next start does not fold
+  t.start();
+  EXPECT(t.node.kv->get(key).value().value().bytes == "raw");
+  t.node.cut_power();
+  t.node.rows = folded;
+  t.node.rows.rows[key] = "new";
+  t.start();
+  EXPECT(t.node.kv->get(key).value().value().bytes == "new");
 }
 
 TEST_CASE("a deferred batch causes no sync, and is durable with the next one that is awaited") {
