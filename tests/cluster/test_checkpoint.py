@@ -1,4 +1,4 @@
-"""Large partitions after a clean stop: with files that changed meanwhile, and beside a release without change logs."""
+"""Large partitions after a stop or a crash: with files that changed meanwhile, and beside earlier releases."""
 import os
 import pathlib
 import signal
@@ -11,12 +11,12 @@ from process import BINARY
 
 pytestmark = pytest.mark.long
 OBJECTS = 2600  # more than 256 in each of the bucket's eight partitions
-QUICK_START = "the last shutdown was clean"
+QUICK_START = "the segment files match the last checkpoint"
 
 
-@pytest.fixture
-def old():
-    return release.built(release.named("a058018")["commit"])
+@pytest.fixture(params=["cae779d", "a058018"])
+def old(request):
+    return release.built(release.named(request.param)["commit"])
 
 
 @pytest.fixture
@@ -43,8 +43,8 @@ def put(cluster, numbers):
     for_each(cluster, numbers, lambda s3, number, **at: served(s3.put_object, Body=body_of(number), **at))
 
 
-def stop(cluster, k):
-    os.kill(cluster.pid(k), signal.SIGTERM)
+def stop(cluster, k, how=signal.SIGTERM):
+    os.kill(cluster.pid(k), how)
     wait_until("the node has stopped", lambda: not cluster.pid(k))
 
 
@@ -62,9 +62,9 @@ def stored(cluster, k):
 def test_a_node_is_not_healthy_without_its_files_or_missed_writes(three):
     served(three.client(1).create_bucket, Bucket="large")
     put(three, range(OBJECTS))
-    for first in (OBJECTS, OBJECTS + 100):
+    for first, how in ((OBJECTS, signal.SIGTERM), (OBJECTS + 100, signal.SIGKILL)):
         before = stored(three, 3)
-        stop(three, 3)
+        stop(three, 3, how)
         put(three, range(first, first + 100))
         assert starts_quickly(three, 3)
         assert stored(three, 3) >= before + 100 * len(body_of(0))
@@ -79,10 +79,11 @@ def test_upgrade_and_rollback(three_old, old):
     cluster, count = three_old, OBJECTS
     served(cluster.client(1).create_bucket, Bucket="large")
     put(cluster, range(OBJECTS))
-    steps = [(3, BINARY, False), (3, BINARY, True), (2, BINARY, False), (3, BINARY, True), (3, old, False), (3, BINARY, False), (2, old, False)]
+    steps = [(3, BINARY, False), (3, BINARY, True), (2, BINARY, False), (3, BINARY, True), (3, old, False), (3, BINARY, False), (3, old, False),
+             (2, old, False)]
     for deleted, (k, program, is_quick) in enumerate(steps):
         served(cluster.client(1).delete_object, Bucket="large", Key=str(deleted))
-        stop(cluster, k)
+        stop(cluster, k, signal.SIGKILL if deleted % 2 else signal.SIGTERM)
         put(cluster, range(count, count + 50))
         count += 50
         assert starts_quickly(cluster, k, program) == is_quick

@@ -1,4 +1,4 @@
-"""Nodes that are restored from backups: a rejection lasts, a stop record does not outlive its metadata, and a cluster whose nodes
+"""Nodes that are restored from backups: a rejection lasts, change logs stay correct on older metadata, and a cluster whose nodes
 were backed up one after another continues from the newest."""
 import os
 import pathlib
