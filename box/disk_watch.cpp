@@ -11,6 +11,7 @@
 
 #include "base/core/human.h"
 #include "base/core/text.h"
+#include "base/os/mounts.h"
 #include "store/block/segment_options.h"
 
 namespace covey {
@@ -206,6 +207,19 @@ Problem DiskWatch::full_arbiter(const One& disk) const {
 int64_t written_ms(const std::string& path) {
   struct stat info;
   return ::stat(path.c_str(), &info) == 0 ? int64_t{info.st_mtime} * 1000 : 0;
+}
+
+std::set<size_t> on_hard_disks(const std::vector<std::string>& folders) {
+  std::set<size_t> found;
+  for (size_t i = 0; i < folders.size(); ++i) {
+    const uint64_t device = device_of(folders[i]);
+    const std::string path = fmt::format("/sys/dev/block/{}:{}", major(device), minor(device));
+    // A partition has no queue of its own.
+    const std::string rotates = text_of_file((path + "/queue/rotational").c_str()) +
+                                text_of_file((path + "/../queue/rotational").c_str());
+    if (!rotates.starts_with('0')) found.insert(i);
+  }
+  return found;
 }
 
 Task<std::string> folder_stamp(Pool& pool, std::string folder) {

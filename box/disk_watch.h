@@ -3,6 +3,7 @@
 
 #include <functional>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -62,6 +63,9 @@ class DiskWatch {
 
 // When the file was last written, since 1970; 0: not known.
 int64_t written_ms(const std::string& path);
+
+// The numbers of the folders that are on a rotating disk, or on a device that Linux does not name.
+std::set<size_t> on_hard_disks(const std::vector<std::string>& folders);
 
 // Changes when an entry of the folder comes or goes, and when the folder or its device is replaced
 // or leaves. The kernel answers from memory, so a disk that sleeps is not woken. Empty: not known.

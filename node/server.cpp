@@ -232,6 +232,7 @@ void Server::open_cluster() {
 Task<Status> Server::open_storage() {
   StorageTuning tuning;
   tuning.written_ms = written_ms;
+  tuning.hard_disk_dirs = on_hard_disks(config_.data_dirs);
   tuning.open_segments_max = descriptor_budget().segment_files;
   tuning.disk_waits = &local_.disk_waits();
   storage_ = std::make_unique<Storage>(runtime_, jobs_, config_, secrets_, local_.kv(), *witness_,

@@ -73,6 +73,7 @@ Task<Status> Storage::open(std::function<void(const Error&)> fatal) {
   segments.capacity_bytes = config_.capacity_bytes;
   segments.cache = {config_.cache_dir, config_.cache_bytes};
   segments.written_ms = tuning_.written_ms;
+  segments.hard_disk_dirs = tuning_.hard_disk_dirs;
   segments.waits = tuning_.disk_waits;
   segments.sample_rng = tuning_.sample_rng;
   segments.segment_bytes = tuning_.segment_bytes;

@@ -39,6 +39,7 @@ struct StorageTuning {
   Duration erasure_pause = std::chrono::seconds(10);
   uint64_t evict_below_percent = SegmentOptions().evict_below_percent;
   decltype(SegmentOptions::written_ms) written_ms;  // simulated files have no times
+  std::set<size_t> hard_disk_dirs;
   DiskWaits* disk_waits = nullptr;
   Rng* sample_rng = nullptr;
   bool has_aes = has_aes_instructions();

@@ -31,6 +31,7 @@ struct CacheOptions {
 struct SegmentOptions {
   std::vector<std::string> dirs;           // data directories; segments stand in DIR/segments
   std::set<size_t> slow_dirs;              // by their numbers in `dirs`; never the first
+  std::set<size_t> hard_disk_dirs;         // likewise: those where a seek takes milliseconds
   uint64_t segment_bytes = kSegmentBytes;  // a multiple of kDirectAlign
   size_t open_files_max = kOpenSegmentsMax;
   uint64_t boot = 0;  // counts this node's starts

@@ -12,6 +12,24 @@ namespace {
 constexpr int kMovesMax = 8;  // of a block while it is read
 constexpr int kFailedReadsMax = 3;
 
+// The block's record, which starts at `offset` of what was read.
+Result<SegmentReader::Record> verified_record(const Blob& read, size_t offset,
+                                              const PlacedBlock& block) {
+  const BlockPlace& place = block.place;
+  if (offset + place.record_bytes() > read.size())
+    return fail(ErrorCode::kCorrupt, "the block is truncated");
+  auto head = decode_record_head(read.view().substr(offset, place.head_bytes), place.segment);
+  if (!head) return fail(ErrorCode::kCorrupt, "corrupt record header");
+  if (head->id != block.key.id || head->home != block.key.home ||
+      head->payload_bytes != place.payload_bytes)
+    return fail(ErrorCode::kCorrupt, "the record belongs to a different block");
+  Blob payload = read.slice(offset + place.head_bytes, place.payload_bytes);
+  if (!SEEDED_BUG("block-crc-unchecked")) {
+    TRY_STATUS(verify_chunks(head->chunk_crcs, 0, payload.view()));
+  }
+  return std::pair(std::move(*head), std::move(payload));
+}
+
 }  // namespace
 
 Task<Result<SegmentReader::Stored>> SegmentReader::get(BlockKey key, uint32_t offset, uint32_t size,
@@ -101,29 +119,53 @@ Task<Result<RecordHead>> SegmentReader::head_of(BlockKey key) {
   co_return std::move(record.first);
 }
 
-Task<Result<std::pair<RecordHead, Blob>>> SegmentReader::record_at(BlockPlace place, BlockKey key) {
-  CO_TRY(std::shared_ptr<File> file, co_await files_.file(place.segment));
-  ++files_.activity(files_.at(place.segment).dir).accesses;
-  size_t whole = static_cast<size_t>(place.record_bytes());
-  CO_TRY(Blob bytes, co_await file->read_once(place.start, whole));
-  auto head = decode_record_head(bytes.view().substr(0, place.head_bytes), place.segment);
-  if (!head) co_return fail(ErrorCode::kCorrupt, "corrupt record header");
-  if (head->id != key.id || head->home != key.home)
-    co_return fail(ErrorCode::kCorrupt, "the record belongs to a different block");
-  Blob payload = bytes.slice(place.head_bytes);
-  if (bytes.size() != whole || payload.size() != head->payload_bytes)
-    co_return fail(ErrorCode::kCorrupt, "the block is truncated");
-  if (!SEEDED_BUG("block-crc-unchecked")) {
-    CO_TRY_STATUS(verify_chunks(head->chunk_crcs, 0, payload.view()));
-  }
-  co_return std::pair(std::move(*head), std::move(payload));
+Task<Result<Blob>> SegmentReader::read_uncached(uint64_t segment, uint64_t start, uint64_t bytes) {
+  CO_TRY(std::shared_ptr<File> file, co_await files_.file(segment));
+  ++files_.activity(files_.at(segment).dir).accesses;
+  co_return co_await file->read_once(start, static_cast<size_t>(bytes));
 }
 
-Task<Result<std::pair<RecordHead, Blob>>> SegmentReader::read_record(BlockKey key) {
+bool SegmentReader::seeks_slowly(uint64_t segment) const {
+  const Segment* found = files_.find(segment);
+  return found && options_.hard_disk_dirs.contains(found->dir);
+}
+
+std::span<const PlacedBlock> SegmentReader::neighbours_in(
+    std::span<const PlacedBlock> blocks) const {
+  const bool seeks = seeks_slowly(blocks.front().place.segment);
+  return first_neighbours(blocks, seeks ? kHardDiskGapBytes : kFlashGapBytes);
+}
+
+Task<std::vector<Result<SegmentReader::Record>>> SegmentReader::read_neighbours(
+    std::span<const PlacedBlock> blocks) {
+  const BlockPlace first = blocks.front().place;
+  const Result<Blob> bytes =
+      co_await read_uncached(first.segment, first.start, blocks.back().end() - first.start);
+  if (const Segment* segment = files_.find(first.segment); segment && bytes.is(ErrorCode::kIo))
+    files_.note_read_error(segment->dir);
+  std::vector<Result<Record>> records;
+  for (const PlacedBlock& block : blocks) {
+    Result<Record> record = fail(ErrorCode::kNotFound);
+    if (bytes) record = verified_record(*bytes, block.place.start - first.start, block);
+    // The damage may be in a gap or in a record that is no longer used, so the index decides.
+    if (!record && files_.holds(block.place)) {
+      record = co_await read_record(block.key);
+    } else if (!record) {
+      record = fail(ErrorCode::kNotFound, "block not found on this node");
+    }
+    records.push_back(std::move(record));
+  }
+  co_return records;
+}
+
+Task<Result<SegmentReader::Record>> SegmentReader::read_record(BlockKey key) {
   for (int tries = 0;; ++tries) {
     CO_TRY(std::optional<BlockPlace> place, co_await read_place(index_, key));
     if (!place) co_return fail(ErrorCode::kNotFound, "block not found on this node");
-    auto record = co_await record_at(*place, key);
+    const Result<Blob> bytes =
+        co_await read_uncached(place->segment, place->start, place->record_bytes());
+    Result<Record> record =
+        bytes ? verified_record(*bytes, 0, {key, *place}) : tl::unexpected<Error>(bytes.error());
     if (record) co_return std::move(*record);
     co_await load_block(index_, key);
     CO_TRY_STATUS(unreadable(key, *place, tries, std::move(record).error()));

@@ -11,7 +11,7 @@ SegmentStore::SegmentStore(SegmentOptions options, Runtime runtime, Kv& kv)
       files_(runtime.disk, options_.dirs, options_.open_files_max),
       index_(kv, files_, options_.boot),
       damaged_(runtime, scope_, kv, files_, index_),
-      reader_(files_, index_, damaged_),
+      reader_(options_, files_, index_, damaged_),
       tiers_(options_, runtime, scope_, kv, files_, index_),
       watch_(options_, runtime, files_, damaged_, tiers_),
       sampler_(options_, options_.sample_rng ? *options_.sample_rng : runtime.rng, files_, index_,

@@ -92,6 +92,7 @@ class SegmentStore {
   // put().
   Task<Status> relocate(BlockKey key, Tier to);
 
+  SegmentReader& reader() { return reader_; }
   DamagedBlocks& damaged() { return damaged_; }
   SegmentWatch& watch() { return watch_; }
   SegmentSampler& sampler() { return sampler_; }

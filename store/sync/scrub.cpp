@@ -6,7 +6,6 @@
 #include "base/core/codec.h"
 #include "base/core/human.h"
 #include "base/core/log.h"
-#include "store/block/block_loads.h"
 #include "store/meta/node_rows.h"
 #include "store/quorum/replicas.h"
 
@@ -14,10 +13,10 @@ namespace covey {
 namespace {
 
 constexpr uint8_t kFormat = 1;
-constexpr std::string_view kStateRow = "scrub";
+// Earlier releases know only the first row, and repeat the range that was being read.
+constexpr std::string_view kStateRow = "scrub", kRangeRow = "scrub-range";
 constexpr Duration kScrubRetryAfter = std::chrono::seconds(1);
 constexpr Duration kScrubRelistAfter = std::chrono::minutes(1);
-constexpr size_t kScrubbedAtOnce = 256;
 constexpr Duration kScrubLook = std::chrono::seconds(1);
 constexpr Duration kKeepEvery = std::chrono::seconds(60);
 constexpr Duration kCatchUpWithin = std::chrono::minutes(1);  // then the scrub may stop or pause
@@ -31,6 +30,19 @@ constexpr uint64_t kScrubbedBytesPerDay = 100'000'000'000'000 / 365;
 constexpr uint64_t kIntervalDaysMin = 7, kIntervalDaysMax = 90;
 // Then the scrub reads on. The catch-up keeps its position.
 constexpr int kTidyTurnsMax = 360;
+
+void write_cursor(Writer& w, const IndexCursor& cursor) {
+  const BlockId done = cursor.done.value_or(BlockId{});
+  w.u32(cursor.home), w.raw(done.version.view()), w.u32(done.index);
+}
+
+IndexCursor read_cursor(Reader& r, bool has_block) {
+  IndexCursor cursor{r.u32(), BlockId{}};
+  cursor.done->version = VersionId::from_bytes(r.raw(VersionId::kSize)).value_or(VersionId{});
+  cursor.done->index = r.u32();
+  if (!has_block) cursor.done.reset();
+  return cursor;
+}
 
 }  // namespace
 
@@ -66,6 +78,22 @@ Status Scrub::open() {
   }
   std::string value = std::move(stored->bytes);
   TRY(state_, decode(value));
+  return load_range();
+}
+
+Status Scrub::load_range() {
+  TRY(const std::optional<KvValue> stored, kv_.get(node_row_key(kRangeRow)));
+  if (!stored) return {};
+  Reader r(stored->bytes);
+  const auto started_ms = static_cast<int64_t>(r.u64());
+  const uint64_t checked_blocks = r.varint();
+  const bool has_block = r.u8() != 0;
+  ScrubRange range{read_cursor(r, has_block), {}};
+  range.read_to.first = r.u64(), range.read_to.second = r.u32();
+  // An earlier release may have moved on without this row. A crash may also have kept only one row.
+  if (r.done() && started_ms == state_.started_ms && checked_blocks == state_.checked_blocks &&
+      state_.at < range.end)
+    state_.range = range;
   return {};
 }
 
@@ -80,11 +108,7 @@ Result<Scrub::State> Scrub::decode(const std::string& value) {
   state.bad_blocks = r.varint();
   state.started_ms = static_cast<int64_t>(r.u64());
   state.finished_ms = static_cast<int64_t>(r.u64());
-  state.home = r.u32();
-  BlockId done;
-  done.version = VersionId::from_bytes(r.raw(VersionId::kSize)).value_or(VersionId{});
-  done.index = r.u32();
-  if (flags & 8) state.done = done;
+  state.at = read_cursor(r, flags & 8);
   if (!known || !r.done()) return fail(ErrorCode::kCorrupt, "cannot decode the scrub position");
   return state;
 }
@@ -96,16 +120,23 @@ void Scrub::keep() {
   Writer w(value);
   w.u8(kFormat);
   w.u8(static_cast<uint8_t>(state_.paused | state_.running << 1 | state_.asked << 2 |
-                            state_.done.has_value() << 3 | state_.after_damage << 4));
+                            state_.at.done.has_value() << 3 | state_.after_damage << 4));
   w.varint(state_.passes), w.varint(state_.checked_blocks), w.varint(state_.checked_bytes);
   w.varint(state_.bad_blocks);
   w.u64(static_cast<uint64_t>(state_.started_ms)), w.u64(static_cast<uint64_t>(state_.finished_ms));
-  w.u32(state_.home);
-  BlockId done = state_.done.value_or(BlockId{});
-  w.raw(done.version.view());
-  w.u32(done.index);
+  write_cursor(w, state_.at);
   WriteBatch batch;
   batch.put(node_row_key(kStateRow), std::move(value));
+  if (state_.range) {
+    std::string range;
+    Writer r(range);
+    r.u64(static_cast<uint64_t>(state_.started_ms)), r.varint(state_.checked_blocks);
+    r.u8(state_.range->end.done.has_value()), write_cursor(r, state_.range->end);
+    r.u64(state_.range->read_to.first), r.u32(state_.range->read_to.second);
+    batch.put(node_row_key(kRangeRow), std::move(range));
+  } else {
+    batch.erase(node_row_key(kRangeRow));
+  }
   Status kept = kv_.write_unlogged(std::move(batch));
   if (!kept) log_debug("cannot save the scrub position: {}", to_string(kept.error()));
 }
@@ -143,7 +174,8 @@ void Scrub::begin(bool asked) {
   state_.running = true, state_.asked = asked;
   state_.checked_blocks = state_.checked_bytes = state_.bad_blocks = 0;
   state_.started_ms = runtime_.clock.wall_now().ms;
-  state_.home = 0, state_.done.reset();
+  state_.at = {}, state_.range.reset();
+  may_use_disk_ = true;
   keep();
 }
 
@@ -189,7 +221,9 @@ Job Scrub::job() {
     JobProgress progress;
     progress.paused = state_.paused;
     if (!state_.running) return progress;
-    progress.doing = "partition " + std::to_string(state_.home);
+    progress.doing = !state_.range              ? "listing blocks"
+                     : !state_.range->is_read() ? "reading blocks"
+                                                : "partition " + std::to_string(state_.at.home);
     if (!state_.paused && !may_read()) progress.doing += ", waiting for the scrub_hours window";
     progress.done = state_.checked_bytes, progress.total = blocks_.segments().index().live_bytes();
     if (may_read() && read_for_ >= kSpeedKnownAfter && read_bytes_ > 0 &&
@@ -212,13 +246,17 @@ Task<Status> Scrub::pass(Scope& scope) {
   if (!state_.running) begin(false);
   WorkBudget budget(runtime_, Work::kScrub, &scope,
                     {.rest_max = std::chrono::minutes(1), .gather = kSleepMin});
-  while (state_.home < topology_.layout()->current.partitions()) {
+  while (state_.at.home < topology_.layout()->current.partitions()) {
     if (scope.stop_requested() || !may_read()) {
       keep();
       co_return Status();
     }
-    if (state_.home == 0 && !state_.done) co_await check_files();
-    co_await check_partition(scope, budget);
+    if (state_.range && state_.range->is_read()) {
+      co_await leave_range(scope);
+    } else {
+      co_await read_some(scope, budget);
+    }
+    if (runtime_.clock.now() - kept_ > kKeepEvery) keep();
   }
   state_.running = state_.after_damage = false;
   ++state_.passes;
@@ -235,48 +273,50 @@ Task<void> Scrub::check_files() {
   if (deleted) state_.checked_blocks += *deleted, state_.bad_blocks += *deleted;
 }
 
-// One partition from where it was, unless it is stopped, may not read on, or is begun again.
-Task<void> Scrub::check_partition(Scope& scope, WorkBudget& budget) {
-  const uint64_t mine = begun_;
-  PartitionId home = state_.home;
-  for (bool more = true; more;) {
-    auto found =
-        co_await read_places(blocks_.segments().index(), home, state_.done, kScrubbedAtOnce);
-    if (begun_ != mine) co_return;
-    if (!found) {
-      log_warn("scrub: cannot list partition {}: {}", home, to_string(found.error()));
-      (void)co_await scope.sleep(runtime_.clock, kScrubRelistAfter);
-      co_return;  // a pass that skipped it would not be complete
-    }
-    more = found->size() == kScrubbedAtOnce;
-    for (const BlockIndex::Listed& one : *found) {
-      budget.begin();
-      const TimePoint began = runtime_.clock.now();
-      const bool checked = co_await check_block({home, one.id}, one.bytes);
-      if (!checked) (void)co_await scope.sleep(runtime_.clock, kScrubRetryAfter);
-      if (!checked || begun_ != mine) co_return;
-      state_.done = one.id;
-      budget.limits.bytes_per_second = static_cast<uint64_t>(bytes_per_second());
-      (void)co_await budget.rest(one.bytes);
-      co_await runtime_.loop.yield();
-      read_bytes_ += one.bytes, read_for_ += runtime_.clock.now() - began;
-      if (begun_ != mine || !may_read() || scope.stop_requested()) co_return;
-      if (runtime_.clock.now() - kept_ > kKeepEvery) keep();
-    }
+Task<void> Scrub::read_some(Scope& scope, WorkBudget& budget) {
+  if (!reader_ || reader_begun_ != begun_) {
+    reader_begun_ = begun_;
+    PlaceOrder::Limits limits = settings_.range_limits;
+    if (!may_use_disk_) limits.blocks = 0;
+    reader_ = std::make_unique<ScrubReader>(runtime_, blocks_.segments(), state_.at,
+                                            topology_.layout()->current.partitions(), state_.range,
+                                            limits);
+    if (state_.at == IndexCursor() && !state_.range) co_await check_files();
   }
-  const bool tidied = co_await tidy(home);
-  if (!tidied || begun_ != mine || scope.stop_requested()) co_return;
-  state_.home = home + 1;
-  state_.done.reset();
+  budget.begin();
+  const TimePoint began = runtime_.clock.now();
+  const Result<ScrubReader::Step> step = co_await reader_->step();
+  if (reader_begun_ != begun_) co_return;
+  if (step.is(ErrorCode::kOverloaded)) {
+    (void)co_await scope.sleep(runtime_.clock, kScrubRetryAfter);
+    co_return;
+  }
+  state_.range = reader_->range();
+  if (!step) {  // a pass that skipped these blocks would not be complete
+    log_warn("scrub: cannot list the blocks: {}", to_string(step.error()));
+    reader_.reset(), may_use_disk_ = false;
+    (void)co_await scope.sleep(runtime_.clock, kScrubRelistAfter);
+    co_return;
+  }
+  state_.checked_blocks += step->blocks, state_.checked_bytes += step->bytes;
+  state_.bad_blocks += step->bad_blocks;
+  if (state_.range && state_.range->is_read()) reader_.reset();
+  budget.limits.bytes_per_second = static_cast<uint64_t>(bytes_per_second());
+  (void)co_await budget.rest(step->bytes);
+  co_await runtime_.loop.yield();
+  if (step->bytes > 0) read_bytes_ += step->bytes, read_for_ += runtime_.clock.now() - began;
 }
 
-Task<bool> Scrub::check_block(BlockKey key, uint32_t bytes) {
-  auto record = co_await blocks_.segments().read_record(key);
-  if (record.is(ErrorCode::kNotFound)) co_return true;  // reclaimed meanwhile
-  if (record.is(ErrorCode::kOverloaded)) co_return false;
-  ++state_.checked_blocks, state_.checked_bytes += bytes;
-  if (!record) ++state_.bad_blocks;
-  co_return true;
+// Lets one more partition of the range catch up. One that goes on in the next range waits for it.
+Task<void> Scrub::leave_range(const Scope& scope) {
+  const uint64_t mine = begun_;
+  const IndexCursor end = state_.range->end;
+  if (state_.at.home < end.home) {
+    const bool tidied = co_await tidy(state_.at.home);
+    if (!tidied || begun_ != mine || scope.stop_requested()) co_return;
+    state_.at = {state_.at.home + 1, {}};
+  }
+  if (state_.at.home == end.home) state_.at = end, state_.range.reset();
 }
 
 double Scrub::bytes_per_second() const {

@@ -1,4 +1,4 @@
-// Scrub: reads and verifies every block of this node, partition by partition, and lets each
+// Scrub: reads and verifies every block of this node in the order of the disk, and then lets each
 // partition catch up with its other replicas. A pass reads in one burst, or in one a day if its
 // hours end first, so that a hard disk can sleep in between. Bad blocks are set aside and fetched
 // again (RepairQueue::add). The position is durable, so the scrub continues there after a restart.
@@ -8,6 +8,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <optional>
 
 #include "base/async/day_hours.h"
@@ -17,12 +18,14 @@
 #include "gossip/ring/topology.h"
 #include "store/block/block_service.h"
 #include "store/sync/block_repair.h"
+#include "store/sync/scrub_reader.h"
 
 namespace covey {
 
 struct ScrubSettings {
   Duration interval{0};  // from the start of a pass to that of the next; 0: scrub_interval_for()
   std::function<DayHours()> hours = [] { return DayHours(); };  // in which it may read
+  PlaceOrder::Limits range_limits = kScrubRangeLimits;
 };
 
 // The default interval for a node whose fullest disk holds so many bytes.
@@ -74,11 +77,12 @@ class Scrub {
     bool after_damage = false;
     uint64_t passes = 0, checked_blocks = 0, checked_bytes = 0, bad_blocks = 0;
     int64_t started_ms = 0, finished_ms = 0;
-    PartitionId home = 0;         // under way
-    std::optional<BlockId> done;  // of its blocks
+    IndexCursor at;                   // everything before it is verified and has caught up
+    std::optional<ScrubRange> range;  // being read; it begins there
   };
 
   static Result<State> decode(const std::string& value);
+  Status load_range();
   void update_interval();
   bool due() const;
   bool may_read() const;
@@ -87,9 +91,8 @@ class Scrub {
   Task<Status> pass(Scope& scope);
   double bytes_per_second() const;
   Task<void> check_files();
-  Task<void> check_partition(Scope& scope, WorkBudget& budget);
-  // False: the node is overloaded, and the block was not read.
-  Task<bool> check_block(BlockKey key, uint32_t bytes);
+  Task<void> read_some(Scope& scope, WorkBudget& budget);
+  Task<void> leave_range(const Scope& scope);
   Task<bool> tidy(PartitionId home);
 
   Runtime runtime_;
@@ -99,6 +102,9 @@ class Scrub {
   BlockRepair& repair_;
   ScrubSettings settings_;
   State state_;
+  std::unique_ptr<ScrubReader> reader_;  // of the range; it lasts through pauses
+  uint64_t reader_begun_ = 0;            // begun_ when it was created
+  bool may_use_disk_ = true;             // for sorting; false after an error in this pass
   Duration interval_{0};
   TimePoint interval_until_;
   int tidy_turns_ = 0;  // of the partition under way

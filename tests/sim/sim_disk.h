@@ -34,8 +34,8 @@ struct SimDiskFaults {
   uint32_t misdirect_writes = 0;  // the next n report success but go somewhere else in the file
   std::string misdirect_below;    // only files whose path begins so
   std::string dead_below;  // files whose path begins so fail all reads and writes; empty: none
-  std::string unopenable_below;  // likewise: they cannot be opened
-  std::string read_only_below;   // likewise: they cannot be opened for writing
+  std::string unopenable_below;          // likewise: they cannot be opened
+  std::string read_only_below;           // likewise: they cannot be opened for writing
   TimePoint no_descriptors_until;        // open, list and sync_dir fail with kOverloaded
   uint64_t capacity_bytes = UINT64_MAX;  // sum of file sizes; beyond it kNoSpace
 };
@@ -65,6 +65,7 @@ class SimDisk : public Disk, public SimFiles {
   uint64_t writes_started() const { return writes_started_; }
   uint64_t syncs_done() const { return syncs_done_; }
   uint64_t misdirected() const { return misdirected_; }
+  uint64_t reads() const { return reads_; }
   uint64_t bytes_read() const { return bytes_read_; }
 
   Task<Result<std::unique_ptr<File>>> open(std::string path, Open mode) override;
@@ -97,7 +98,7 @@ class SimDisk : public Disk, public SimFiles {
   uint64_t writes_started_ = 0;
   uint64_t syncs_done_ = 0;
   uint64_t misdirected_ = 0;
-  uint64_t bytes_read_ = 0;
+  uint64_t reads_ = 0, bytes_read_ = 0;
 };
 
 }  // namespace covey

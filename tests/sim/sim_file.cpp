@@ -26,6 +26,7 @@ Result<Blob> SimFile::read_now(uint64_t offset, size_t size_bytes) {
 Task<Result<Blob>> SimFile::read(uint64_t offset, size_t size_bytes) {
   bool up = co_await disk_.delay(false);
   if (!up) co_return dead();
+  ++disk_.reads_;
   co_return read_now(offset, size_bytes);
 }
 

@@ -96,6 +96,22 @@ struct BlockCluster {
     return loop.run(
         nodes[at].service->put(kHome, id, owner, bytes, loop.after(std::chrono::seconds(5))));
   }
+  // Writes blocks with scattered ids to one node, and returns them in the order of its disk. Other
+  // partitions' blocks lie between them.
+  std::vector<BlockId> write_scattered(size_t at, uint32_t count, size_t size, size_t others = 0) {
+    std::vector<BlockId> ids;
+    SegmentStore& store = *nodes[at].node.store;
+    for (uint32_t i = 0; i < count; ++i) {
+      const BlockId id = ids.emplace_back(block(static_cast<uint8_t>(i * 37), i));
+      for (PartitionId home = kHome; home <= kHome + others; ++home)
+        REQUIRE(loop.run(store.put({home, id}, BlockNode::owner(id),
+                                   Blob::own(BlockNode::payload(id, size)), WriteBatch())));
+    }
+    return ids;
+  }
+  BlockPlace place_of(size_t at, const BlockId& id) {
+    return nodes[at].node.store->index().find({kHome, id}).value().value();
+  }
   Result<Blob> get(size_t at, const BlockId& id, uint32_t size = 20000) {
     return loop.run(
         nodes[at].service->get(kHome, id, 0, size, loop.after(std::chrono::seconds(5))));

@@ -1,6 +1,8 @@
 // The scrub finds every damaged copy, the repair queue replaces it; position, pace and hours.
 #include "store/sync/scrub.h"
 
+#include "base/core/codec.h"
+#include "store/meta/node_rows.h"
 #include "tests/unit/store/block/block_cluster.h"
 
 using namespace covey;
@@ -10,7 +12,7 @@ namespace {
 
 constexpr uint32_t kScrubbedBlocks = 60;
 constexpr uint32_t kScrubbedBytes = 20000;
-constexpr uint32_t kSlowBlocks = 40;
+constexpr uint32_t kSlowBlocks = 40, kSlowBytes = 600000;  // each in a segment of its own
 
 struct ScrubNode {
   explicit ScrubNode(BlockMember& member, ScrubSettings settings = {std::chrono::hours(1)})
@@ -58,14 +60,36 @@ struct ScrubCluster : BlockCluster {
   }
   // A pass of node 0 then reads for 20 minutes, and rests as long.
   void fill_slow_disk() {
-    for (uint32_t i = 0; i < kSlowBlocks; ++i) REQUIRE(put(0, block(1, i), 200000));
+    for (uint32_t i = 0; i < kSlowBlocks; ++i) REQUIRE(put(0, block(1, i), kSlowBytes));
     loop.run_for(seconds(30));
     SimDiskFaults& faults = nodes[0].node.host.disk.faults;
-    faults.latency_min = faults.latency_max = seconds(1200 / kSlowBlocks);
+    faults.latency_min = faults.latency_max = seconds(1200 / kSlowBlocks / 2);  // open and read
   }
   DayHours hours_from_now(uint32_t after_minutes, uint32_t minutes) {
     const uint32_t from = local_minute(loop.wall_now()) + after_minutes;
     return {from % (24 * 60), (from + minutes) % (24 * 60)};
+  }
+  void overwrite(const BlockPlace& place, std::string bytes) {
+    auto file = loop.run(nodes[0].node.host.disk.open(path_of(place), Disk::Open::kReadWrite));
+    REQUIRE(file);
+    REQUIRE(loop.run((*file)->write_sync(place.start, {Blob::own(std::move(bytes))})));
+  }
+  std::string record_at(const BlockPlace& place) {
+    auto file = loop.run(nodes[0].node.host.disk.open(path_of(place), Disk::Open::kRead));
+    REQUIRE(file);
+    return std::string(loop.run((*file)->read(place.start, place.record_bytes()))->view());
+  }
+  static std::string path_of(const BlockPlace& place) {
+    return "/data/segments/" + SegmentFiles::name(place.segment);
+  }
+  // The others are no replicas, so nothing but the scrub reads the disk.
+  void leave_alone() {
+    for (BlockMember& m : nodes) m.topology.adopt(state(2, {0}));
+  }
+  void restart() {
+    REQUIRE(loop.run(nodes[0].node.kv->fold()));
+    nodes[0].stop();
+    nodes[0].start();
   }
   void cut_short(size_t at, const std::string& path, uint64_t bytes) {
     auto file = loop.run(nodes[at].node.host.disk.open(path, Disk::Open::kReadWrite));
@@ -117,6 +141,87 @@ TEST_CASE("scrub: a truncated segment and a lost one are filled again") {
   EXPECT(c.loop.run_until([&] { return node.scrub.progress().passes == 1; }, seconds(600)));
   c.loop.run_for(seconds(60));
   EXPECT(c.good_at(0) == kScrubbedBlocks);
+}
+
+TEST_CASE("scrub: small blocks are read in the order of the disk, many at a time") {
+  ScrubCluster c(12);
+  c.leave_alone();
+  c.write_scattered(0, 600, 5000);
+  ScrubNode node(c.nodes[0]);
+  const uint64_t before = c.nodes[0].node.host.disk.reads();
+  node.scrub.start();
+  REQUIRE(
+      c.loop.run_until([&] { return node.scrub.progress().checked_blocks == 600; }, seconds(60)));
+  EXPECT(c.nodes[0].node.host.disk.reads() - before <= 2 * c.segments(0).size());
+}
+
+TEST_CASE("scrub: it reports indexed records that are gone or replaced, but no damaged garbage") {
+  ScrubCluster c(13);
+  c.leave_alone();
+  const std::vector<BlockId> ids = c.write_scattered(0, 20, 5000);
+  const std::string zeros(c.place_of(0, ids[3]).record_bytes(), '\0');
+  c.overwrite(c.place_of(0, ids[3]), zeros);
+  c.overwrite(c.place_of(0, ids[7]), c.record_at(c.place_of(0, ids[8])));
+  c.overwrite(c.place_of(0, ids[11]), zeros);
+  REQUIRE(c.nodes[0].node.drop_now(ids[11]));
+  ScrubNode node(c.nodes[0]);
+  node.scrub.start();
+  REQUIRE(c.loop.run_until([&] { return node.scrub.progress().passes == 1; }, seconds(600)));
+  EXPECT(node.scrub.progress().checked_blocks == 19);
+  EXPECT(node.scrub.progress().bad_blocks == 2);
+  EXPECT_FALSE(c.holds(0, ids[3]));
+  EXPECT_FALSE(c.holds(0, ids[7]));
+}
+
+TEST_CASE("scrub: an index beyond its memory is read completely, whenever the node restarts") {
+  constexpr uint32_t kCount = 2500;
+  ScrubCluster c(14);
+  c.leave_alone();
+  const std::vector<BlockId> ids = c.write_scattered(0, kCount, 1000, 1);
+  SimDisk& disk = c.nodes[0].node.host.disk;
+  for (uint32_t i = 0; i < kCount; i += 100) {
+    const BlockPlace place = c.place_of(0, ids[i]);
+    disk.flip_bit(c.path_of(place), place.start + place.head_bytes, 0);
+  }
+  SUBCASE("with a temporary file") {}
+  SUBCASE("on a full disk") { disk.faults.capacity_bytes = 100 * kMiB; }
+  SUBCASE("if the file cannot be used") { disk.faults.dead_below = "/data/segments/scrub"; }
+  ScrubSettings settings{std::chrono::hours(1)};
+  settings.range_limits = {8 * kKiB, 2000};
+  ScrubNode(c.nodes[0], settings).scrub.start();
+  Scrub::Progress progress;
+  for (int restarts = 0; progress.passes == 0; ++restarts) {
+    REQUIRE(restarts < 100);
+    c.restart();
+    ScrubNode node(c.nodes[0], settings);
+    auto has_moved = [&] {
+      const Scrub::Progress now = node.scrub.progress();
+      return now.passes > 0 || now.checked_blocks > progress.checked_blocks;
+    };
+    REQUIRE(c.loop.run_until(has_moved, seconds(600)));
+    node.scope.request_stop();
+    c.loop.run(node.scope.join());
+    progress = node.scrub.progress();
+  }
+  EXPECT(progress.checked_blocks >= 2 * kCount);
+  EXPECT(progress.checked_blocks < 4 * kCount);
+  EXPECT(progress.bad_blocks == kCount / 100);
+}
+
+TEST_CASE("scrub: it continues at the position that an earlier release has stored") {
+  ScrubCluster c(15);
+  c.fill();
+  std::string row;
+  Writer w(row);
+  w.u8(1), w.u8(2 | 4 | 8), w.varint(7), w.varint(10), w.varint(200000), w.varint(0);
+  w.u64(static_cast<uint64_t>(c.loop.wall_now().ms)), w.u64(0);
+  w.u32(kHome), w.raw(block(1, 9).version.view()), w.u32(9);
+  WriteBatch batch;
+  batch.put(node_row_key("scrub"), row);
+  REQUIRE(c.loop.run(c.nodes[0].node.kv->write(std::move(batch))));
+  ScrubNode node(c.nodes[0]);
+  REQUIRE(c.loop.run_until([&] { return node.scrub.progress().passes == 8; }, seconds(600)));
+  EXPECT(node.scrub.progress().checked_blocks == kScrubbedBlocks);
 }
 
 TEST_CASE("scrub: a read that fails repairs without waiting for a pass") {
@@ -185,7 +290,7 @@ TEST_CASE("scrub: it goes on where it was after a restart, and rests while pause
     EXPECT_FALSE(node.scrub.progress().running);  // a new node: nothing is due
     c.loop.run_for(std::chrono::minutes(59));
     EXPECT_FALSE(node.scrub.progress().running);
-    EXPECT(c.loop.run_until([&] { return node.scrub.progress().checked_blocks > 20; },
+    EXPECT(c.loop.run_until([&] { return node.scrub.progress().checked_blocks > 0; },
                             std::chrono::minutes(5)));
     node.scrub.pause(true);
     c.loop.run_for(seconds(5));
@@ -212,8 +317,8 @@ TEST_CASE("scrub: it goes on where it was after a restart, and rests while pause
 
 TEST_CASE("scrub: beside clients, the slower the disk answers the more it rests") {
   ScrubCluster c(6);
-  constexpr uint32_t kLarge = 20;  // small ones are read without a thread in between
-  for (uint32_t i = 0; i < kLarge; ++i) REQUIRE(c.put(0, block(1, i), 200000));
+  constexpr uint32_t kLarge = 20;
+  for (uint32_t i = 0; i < kLarge; ++i) REQUIRE(c.put(0, block(1, i), kSlowBytes));
   c.loop.run_for(seconds(30));
   ScrubNode node(c.nodes[0]);
   c.nodes[0].node.host.disk.faults.latency_min = std::chrono::milliseconds(200);
