@@ -60,6 +60,7 @@ std::string encode_block_message(const BlockMessage& m) {
       w.u32(m.size);
       break;
     case BlockMessageKind::kFetchGroup:
+    case BlockMessageKind::kPlaces:
     case BlockMessageKind::kHas:
     case BlockMessageKind::kRefused:
     case BlockMessageKind::kVerify:
@@ -107,6 +108,7 @@ Result<BlockMessage> decode_block_message(std::string_view bytes) {
       m.size = r.u32();
       break;
     case BlockMessageKind::kFetchGroup:
+    case BlockMessageKind::kPlaces:
     case BlockMessageKind::kHas:
     case BlockMessageKind::kRefused:
     case BlockMessageKind::kVerify:

@@ -45,6 +45,7 @@ enum class BlockMessageKind : uint8_t {
   kFetchGroup = 15,    // ids. Reply: some of the blocks (block_group.h)
   kClientActive = 16,  // the sender is serving a client. No reply
   kQueued = 17,        // id: the block that kHas announced still waits for the link. No reply
+  kPlaces = 18,        // ids. Reply: for each its segment u64 and start u32, or zeros
 };
 
 // What a node has of a block. The last two are of coded versions only (coverage.h).

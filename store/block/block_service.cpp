@@ -174,6 +174,9 @@ Task<Result<PeerMessage>> BlockService::serve(NodeId from, PeerMessage request) 
     case BlockMessageKind::kFetchGroup:
       co_return co_await read_block_group(runtime_.loop, segments_, message.home,
                                           std::move(message.ids));
+    case BlockMessageKind::kPlaces:
+      co_await kv_.load([&] { reply.head = encode_places(segments_.index(), message); });
+      co_return reply;
     case BlockMessageKind::kClientActive:
       runtime_.disk.budget().note_client(runtime_.clock.now());
       co_return reply;

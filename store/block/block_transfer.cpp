@@ -76,6 +76,21 @@ Task<Result<BlockList>> BlockTransfer::list_at(NodeId node, PartitionId home,
   co_return decode_block_list(reply.head);
 }
 
+Task<Result<std::vector<PlacedBlock>>> BlockTransfer::places_at(NodeId node,
+                                                                std::vector<PlacedBlock> blocks,
+                                                                TimePoint deadline) {
+  BlockMessage message;
+  message.kind = BlockMessageKind::kPlaces;
+  message.home = blocks.front().key.home;
+  for (const PlacedBlock& block : blocks) message.ids.push_back(block.key.id);
+  PeerMessage request;
+  request.head = encode_block_message(message);
+  CO_TRY(const PeerMessage reply,
+         co_await peers_.call(node, PeerService::kBlock, std::move(request), deadline));
+  CO_TRY_STATUS(decode_places(reply.head, blocks));
+  co_return blocks;
+}
+
 Task<Result<std::vector<Holding>>> BlockTransfer::held_at(NodeId node, PartitionId home,
                                                           std::vector<BlockId> ids,
                                                           TimePoint deadline) {

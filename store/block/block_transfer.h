@@ -45,6 +45,10 @@ class BlockTransfer {
   Task<Result<BlockList>> list_at(NodeId node, PartitionId home, std::optional<BlockId> after,
                                   size_t limit, TimePoint deadline,
                                   BlockMessageKind kind = BlockMessageKind::kList);
+  // The blocks with their segments and starts on the node. REQUIRES: 1 to kBlockIdsMax blocks of
+  // one partition. Errors: kInvalid (an earlier release), those of Peers::call.
+  Task<Result<std::vector<PlacedBlock>>> places_at(NodeId node, std::vector<PlacedBlock> blocks,
+                                                   TimePoint deadline);
   // Which of the blocks the node has, or has refused, be it only until a judge says more. REQUIRES:
   // at most kBlockIdsMax ids.
   Task<Result<std::vector<Holding>>> held_at(NodeId node, PartitionId home,

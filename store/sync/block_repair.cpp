@@ -20,7 +20,8 @@ constexpr Duration kLastOnesWithin = std::chrono::seconds(5);
 constexpr size_t kCutAtOnce = 16;  // versions, of up to 2,500 pairs each
 constexpr Duration kQuickAnswerWithin = std::chrono::seconds(2);
 constexpr size_t kCheckedAtOnce = 64;  // consecutive blocks of a version
-constexpr size_t kSmallBlockBytes = 64 * kKiB, kSmallBlocksAtOnce = 12;
+constexpr size_t kSmallBlocksAtOnce = 12;
+constexpr size_t kBacklogsMax = 16;  // of calls that ran out of time
 constexpr WorkLimits kCheckLimits{.rest_max = std::chrono::milliseconds(500)};
 constexpr size_t kLostLogged = 8;  // in one call
 // Round trips that differ by less than this, or by less than a factor of two, are alike. More than
@@ -105,6 +106,7 @@ void BlockRepair::want(PartitionId partition, Wanted exists, std::vector<Wanted>
 
 std::unique_ptr<BlockRepair::Place> BlockRepair::take_place(PartitionId partition, uint32_t epoch) {
   auto kept = places_.extract(partition);
+  std::erase_if(places_, [epoch](const auto& one) { return one.second->epoch != epoch; });
   if (kept && kept.mapped()->epoch == epoch) return std::move(kept.mapped());
   auto fresh = std::make_unique<Place>();
   fresh->epoch = epoch;
@@ -315,39 +317,117 @@ Task<Result<FetchedBlock>> BlockRepair::restore(CatchUp& run, BlockKey key, Time
 
 // Everything that the node has of the partition and this one lacks.
 Task<Status> BlockRepair::from_node(CatchUp& run, NodeId node, Duration within) {
-  for (Walk& walk = run.place->blocks[node]; !walk.whole;) {
+  for (BlockWalk& walk = run.place->blocks[node]; !walk.whole;) {
     CO_TRY_STATUS(still(run));
-    TimePoint until = std::min(run.deadline, runtime_.clock.after(within));
-    CO_TRY(BlockList list, co_await blocks_.transfer().list_at(node, run.partition, walk.after,
-                                                               kListedAtOnce, until));
-    WorkBudget budget(runtime_, Work::kBlocks, nullptr, kCheckLimits);
-    // One scan is far cheaper than a look-up for each block. With coding, a block may need another.
-    std::vector<BlockIndex::Listed> own;
-    if (!blocks_.coverage().is_possible()) {
-      CO_TRY(own, co_await read_places(blocks_.segments().index(), run.partition, walk.after,
-                                       list.items.size(), true));
-      std::erase_if(own, [](const BlockIndex::Listed& one) { return one.missing; });
-    }
-    std::vector<Wanted> wanted;
-    auto want_listed = [&] {
-      wanted.clear();
-      for (const BlockList::Item& item : list.items)
-        if (!std::ranges::binary_search(own, item.id, {}, &BlockIndex::Listed::id))
-          want(run.partition, {item.id, item.bytes}, wanted);
-    };
-    co_await kv_.load(want_listed);
-    for (Wanted& one : wanted) one.exact = one.listed;
-    if (list.more) (void)co_await budget.rest();
-    CO_TRY_STATUS(co_await fetch_all(run, node, std::move(wanted)));
-    if (!list.items.empty()) walk.after = list.items.back().id;
-    walk.whole = !list.more || list.items.empty();
+    Task<Status> step =
+        walk.fetches ? fetch_backlog(run, node, walk) : list_some(run, node, walk, within);
+    CO_TRY_STATUS(co_await std::move(step));
+    walk.whole = walk.listed && !walk.backlog;
   }
   co_return Status();
 }
 
+// One page of the node's list. Its blocks are fetched, or join the backlog.
+Task<Status> BlockRepair::list_some(CatchUp& run, NodeId node, BlockWalk& walk, Duration within) {
+  TimePoint until = std::min(run.deadline, runtime_.clock.after(within));
+  CO_TRY(BlockList list, co_await blocks_.transfer().list_at(node, run.partition, walk.after,
+                                                             kListedAtOnce, until));
+  WorkBudget budget(runtime_, Work::kBlocks, nullptr, kCheckLimits);
+  // One scan is far cheaper than a look-up for each block. With coding, a block may need another.
+  std::vector<BlockIndex::Listed> own;
+  if (!blocks_.coverage().is_possible()) {
+    CO_TRY(own, co_await read_places(blocks_.segments().index(), run.partition, walk.after,
+                                     list.items.size(), true));
+    std::erase_if(own, [](const BlockIndex::Listed& one) { return one.missing; });
+  }
+  std::vector<Wanted> wanted;
+  auto want_listed = [&] {
+    wanted.clear();
+    for (const BlockList::Item& item : list.items)
+      if (!std::ranges::binary_search(own, item.id, {}, &BlockIndex::Listed::id))
+        want(run.partition, {item.id, item.bytes}, wanted);
+  };
+  co_await kv_.load(want_listed);
+  for (Wanted& one : wanted) one.exact = one.listed;
+  if (list.more) (void)co_await budget.rest();
+  std::vector<Wanted> small = take_for_backlog(walk, wanted);
+  CO_TRY_STATUS(co_await fetch_all(run, node, std::move(wanted)));
+  if (!small.empty()) {
+    CO_TRY_STATUS(co_await postpone(run, node, walk, std::move(small), within));
+  }
+  if (!list.items.empty()) walk.after = list.items.back().id;
+  walk.listed = !list.more || list.items.empty();
+  if (!walk.backlog) co_return Status();
+  const Result<bool> has_room = co_await walk.backlog->make_room();
+  walk.fetches = walk.listed || !has_room.value_or(true);
+  if (!has_room) abandon_backlog(walk, has_room.error());
+  co_return Status();
+}
+
+std::vector<BlockRepair::Wanted> BlockRepair::take_for_backlog(const BlockWalk& walk,
+                                                               std::vector<Wanted>& wanted) const {
+  std::vector<Wanted> small;
+  std::ranges::copy_if(wanted, std::back_inserter(small), &Wanted::is_small);
+  if (!walk.backlog) {
+    if (!walk.may_postpone || small.size() < backlog_from) return {};
+    size_t backlogs = 0;
+    for (const auto& [partition, place] : places_)
+      for (const auto& [source, other] : place->blocks) backlogs += other.backlog ? 1 : 0;
+    if (backlogs >= kBacklogsMax) return {};
+  }
+  std::erase_if(wanted, [](const Wanted& one) { return one.is_small(); });
+  return small;
+}
+
+// Adds the blocks to the backlog, or fetches them now if the node does not tell their places.
+Task<Status> BlockRepair::postpone(CatchUp& run, NodeId node, BlockWalk& walk,
+                                   std::vector<Wanted> small, Duration within) {
+  std::vector<PlacedBlock> blocks;
+  for (const Wanted& one : small)
+    blocks.push_back({{run.partition, one.id}, {0, 0, 0, static_cast<uint32_t>(one.bytes)}});
+  const TimePoint until = std::min(run.deadline + kLastOnesWithin, runtime_.clock.after(within));
+  const auto placed = co_await blocks_.transfer().places_at(node, std::move(blocks), until);
+  if (!placed) co_return co_await fetch_all(run, node, std::move(small));
+  if (!walk.backlog)
+    walk.backlog =
+        std::make_unique<PlaceOrder>(runtime_, blocks_.segments().dirs().front(),
+                                     fmt::format("refill-{}", run.partition), backlog_limits);
+  for (const PlacedBlock& block : *placed) walk.backlog->add(block);
+  co_return Status();
+}
+
+Task<Status> BlockRepair::fetch_backlog(CatchUp& run, NodeId node, BlockWalk& walk) {
+  const Result<std::span<const PlacedBlock>> next = co_await walk.backlog->next();
+  if (!next) {
+    abandon_backlog(walk, next.error());
+  } else if (next->empty()) {
+    walk.backlog.reset(), walk.fetches = false;
+  } else {
+    std::vector<Wanted> wanted;
+    co_await kv_.load([&] {
+      wanted.clear();
+      for (const PlacedBlock& block : *next)
+        if (lacks(block.key))
+          wanted.push_back({block.key.id, block.place.payload_bytes, true, true, wanted.size()});
+    });
+    CO_TRY_STATUS(co_await fetch_all(run, node, std::move(wanted)));
+    walk.backlog->drop(next->size());
+    co_await runtime_.loop.yield();
+  }
+  co_return Status();
+}
+
+// Its blocks are listed again, and fetched in the order of the list.
+void BlockRepair::abandon_backlog(BlockWalk& walk, const Error& error) {
+  log_warn("cannot sort the blocks to be fetched: {}", to_string(error));
+  walk = {};
+  walk.may_postpone = false;
+}
+
 Task<Status> BlockRepair::fetch_all(CatchUp& run, NodeId node, std::vector<Wanted> wanted) {
   co_await leave_out_lost(run, wanted);
-  std::ranges::stable_sort(wanted, {}, &Wanted::id);
+  std::ranges::stable_sort(wanted, {},
+                           [](const Wanted& one) { return std::pair(one.rank, one.id); });
   wanted.erase(std::ranges::unique(wanted, {}, &Wanted::id).begin(), wanted.end());
   Batch batch{node};
   // What `node` has can most likely be had from all that are about as near as the nearest.
@@ -356,17 +436,16 @@ Task<Status> BlockRepair::fetch_all(CatchUp& run, NodeId node, std::vector<Wante
   for (const Wanted& one : wanted) ++batch.open, batch.open_bytes += one.bytes;
   run.report.blocks_missing += batch.open, run.report.bytes_missing += batch.open_bytes;
   progress_.blocks_missing += batch.open, progress_.bytes_missing += batch.open_bytes;
-  const auto is_small = [](const Wanted& one) {
-    return one.listed && one.bytes <= kSmallBlockBytes;
-  };
-  std::ranges::stable_partition(wanted, is_small);
+  std::ranges::stable_partition(wanted, &Wanted::is_small);
   std::vector<std::span<const Wanted>> groups;
   for (size_t first = 0, end = 0; first < wanted.size(); first = end) {
     uint64_t bytes = wanted[end++].bytes;
-    while (end < wanted.size() && is_small(wanted[end]) && end - first < kFetchGroupBlocksMax &&
+    while (end < wanted.size() && wanted[end].is_small() && end - first < kFetchGroupBlocksMax &&
            bytes + wanted[end].bytes <= kFetchGroupBytesMax)
       bytes += wanted[end++].bytes;
-    groups.emplace_back(&wanted[first], end - first);
+    const std::span<Wanted> group(&wanted[first], end - first);
+    std::ranges::sort(group, {}, &Wanted::id);  // as FetchOrder requires
+    groups.emplace_back(group);
   }
   auto fetch = [&](size_t i) { return fetch_some(run, batch, groups[i]); };
   const Status done = co_await for_each_at_once(runtime_.loop, groups.size(), kFetchLanes, fetch);

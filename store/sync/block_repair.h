@@ -6,6 +6,9 @@
 // Whoever needs a partition's blocks asks here: a change of the layout, the resync, the scrub. Each
 // partition catches up once at a time; a second caller waits, and finds most of it done.
 //
+// Many small blocks are fetched only after they have been listed, in the order of the source's
+// disk. The source then seeks little, and blocks that were written together stay together.
+//
 // Of a version that other replicas have cut down, this one takes only its column
 // (store/block/coverage.h).
 //
@@ -29,6 +32,7 @@
 #include "base/async/turns.h"
 #include "gossip/ring/topology.h"
 #include "store/block/block_service.h"
+#include "store/block/place_order.h"
 #include "store/quorum/replicas.h"
 #include "store/sync/block_checks.h"
 #include "store/sync/hand_over.h"
@@ -71,6 +75,11 @@ class BlockRepair {
 
   // Whether this node knows of objects that cannot be read in full (losses.h). May be empty.
   std::function<bool()> knows_lost_objects;
+  // Of the small blocks that are sorted at once. They are looked up at random, so their part of the
+  // index should fit into the page cache.
+  PlaceOrder::Limits backlog_limits{2 * kMiB, 1'000'000};
+  // Small blocks in a page of a list. Fewer are fetched at once, and a source sorts each group.
+  size_t backlog_from = kFetchGroupBlocksMax;
   // What the calls of catch_up() have shown.
   BlockChecks& checks() { return checks_; }
 
@@ -93,12 +102,20 @@ class BlockRepair {
     std::optional<BlockId> after;
     bool whole = false;
   };
+  // Through a node's blocks. It is whole only when the backlog has been fetched too.
+  struct BlockWalk : Walk {
+    std::unique_ptr<PlaceOrder> backlog;  // small blocks up to `after` that are still to be fetched
+    bool listed = false;                  // to the end
+    bool fetches = false;                 // the backlog, before any more is listed
+    bool may_postpone = true;
+  };
   // How far a call has come. One that follows a timeout goes on here: just to look at a large
   // partition may take longer than a call.
   struct Place {
     uint32_t epoch = 0;
     TimePoint began;
-    std::map<NodeId, Walk> cut, blocks;  // of the other replicas
+    std::map<NodeId, Walk> cut;  // of the other replicas
+    std::map<NodeId, BlockWalk> blocks;
     Walk own_cut;
     std::optional<NamedBlocks> names;
     BlockChecks::Losses losses;  // when the first call began
@@ -119,6 +136,8 @@ class BlockRepair {
     uint64_t bytes = 0;
     bool listed = true;  // the node has this very block, and not just another one of its pair
     bool exact = false;  // else `bytes` is only the part that a row names
+    size_t rank = 0;     // lower ones are fetched first
+    bool is_small() const { return listed && bytes <= 64 * kKiB; }
   };
   struct Batch {                        // fetches under way
     NodeId node;                        // that has listed them
@@ -138,6 +157,12 @@ class BlockRepair {
   Task<void> leave_out_lost(const CatchUp& run, std::vector<Wanted>& wanted);
   Task<Result<FetchedBlock>> restore(CatchUp& run, BlockKey key, TimePoint deadline);
   Task<Status> from_node(CatchUp& run, NodeId node, Duration within);
+  Task<Status> list_some(CatchUp& run, NodeId node, BlockWalk& walk, Duration within);
+  std::vector<Wanted> take_for_backlog(const BlockWalk& walk, std::vector<Wanted>& wanted) const;
+  Task<Status> postpone(CatchUp& run, NodeId node, BlockWalk& walk, std::vector<Wanted> small,
+                        Duration within);
+  Task<Status> fetch_backlog(CatchUp& run, NodeId node, BlockWalk& walk);
+  static void abandon_backlog(BlockWalk& walk, const Error& error);
   Task<Status> fetch_all(CatchUp& run, NodeId node, std::vector<Wanted> wanted);
   Task<Status> fetch_some(CatchUp& run, Batch& batch, std::span<const Wanted> some);
   Task<Result<FetchedBlock>> obtain(CatchUp& run, Batch& batch, BlockKey key, bool listed);

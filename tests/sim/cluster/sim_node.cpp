@@ -178,6 +178,7 @@ Task<Status> Incarnation::open_cluster() {
   tuning.disk_waits = &disk_waits_;
   tuning.segment_bytes = kSimSegmentBytes;
   tuning.open_segments_max = 2;  // so that reads have to open files
+  if (node_.id.bytes[0] % 2 == 0) tuning.hard_disk_dirs = {0};
   tuning.align_from_bytes = kSimAlignFromBytes;
   tuning.reclaim_pause = node_.reclaim_pause;
   tuning.resync.every = node_.resync_every;
@@ -198,6 +199,7 @@ Task<Status> Incarnation::open_cluster() {
   CO_TRY_STATUS(co_await storage_->open([this](const Error& error) { disk_failed(error); }));
   check_saved_counts(*kv_, storage_->blocks().service().segments());
   storage_->rows().registers().replica().limit_walks({.run_rows = node_.dead_run_rows});
+  if (node_.id.bytes[1] % 2 == 0) storage_->blocks().repair().backlog_from = 2;
   if (witness_) storage_->rows().registers().stand_by(true);
   cluster_->use(storage_->mover());
   register_gate_ = std::make_unique<ReadyGate>(*cluster_, storage_->rows().registers());

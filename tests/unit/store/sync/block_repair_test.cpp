@@ -162,6 +162,85 @@ TEST_CASE("block repair: a replica of the next layout gets everything once the o
   EXPECT(report->blocks_missing == 0);
 }
 
+namespace {
+
+// Node 3 joins node 0, which has small blocks on a hard disk.
+struct RefillCluster : RepairCluster {
+  static constexpr uint32_t kCount = 2500;
+  RefillCluster() : RepairCluster(21, 4) {
+    adopt(state(2, {0}));
+    nodes[0].stop();
+    nodes[0].node.options.hard_disk_dirs = {0};
+    nodes[0].start();
+    ids = write_scattered(0, kCount, 6000, 3);
+    adopt(state(3, {0}, {0, 3}));
+    repair = std::make_unique<BlockRepair>(nodes[3].node.host.runtime(), *nodes[3].node.kv,
+                                           nodes[3].topology, *nodes[3].service);
+  }
+  // Returns how many calls it took.
+  int refill(Duration turn) {
+    for (int calls = 1;; ++calls) {
+      const auto report = loop.run(repair->catch_up(kHome, loop.after(turn)));
+      if (report.is(ErrorCode::kTimeout) && calls < 1000) continue;
+      REQUIRE(report);
+      EXPECT(report->has_all_lists);
+      EXPECT(std::ranges::all_of(ids, [this](const BlockId& id) { return holds(3, id); }));
+      return calls;
+    }
+  }
+  // Reading the blocks in their written order from node 3.
+  size_t seeks() {
+    size_t count = 0;
+    for (size_t i = 1; i < ids.size(); ++i) {
+      const BlockPlace before = place_of(3, ids[i - 1]), here = place_of(3, ids[i]);
+      count += here.segment != before.segment || here.start - before.start > 16 * kKiB;
+    }
+    return count;
+  }
+  std::vector<BlockId> ids;
+};
+
+}  // namespace
+
+TEST_CASE("block repair: a refill follows the source's disk, and keeps neighbours together") {
+  RefillCluster c;
+  SUBCASE("sorted in memory") {}
+  SUBCASE("sorted on the disk") { c.repair->backlog_limits.memory_bytes = 8 * kKiB; }
+  const uint64_t before = c.nodes[0].node.host.disk.reads();
+  c.refill(seconds(600));
+  EXPECT(c.nodes[0].node.host.disk.reads() - before < c.kCount / 10);
+  EXPECT(c.seeks() < c.kCount / 10);
+}
+
+TEST_CASE("block repair: a backlog outlasts deadlines, and no limit or error loses a block") {
+  RefillCluster c;
+  SimDiskFaults& faults = c.nodes[3].node.host.disk.faults;
+  c.nodes[0].node.host.disk.faults.latency_min = std::chrono::milliseconds(50);
+  c.nodes[0].node.host.disk.faults.latency_max = std::chrono::milliseconds(50);
+  c.repair->backlog_limits = {8 * kKiB, 2000};
+  SUBCASE("in two parts") {}
+  SUBCASE("with little free space") { faults.capacity_bytes = 100 * kMiB; }
+  SUBCASE("with a damaged temporary file") {
+    faults.misdirect_below = "/data/segments/refill", faults.misdirect_writes = 2;
+  }
+  SUBCASE("without a temporary file") { faults.dead_below = "/data/segments/refill"; }
+  EXPECT(c.refill(std::chrono::milliseconds(300)) > 2);
+  EXPECT(c.repair->progress().blocks_fetched == c.kCount);
+}
+
+TEST_CASE("block repair: a source that does not tell its places still refills a node") {
+  RefillCluster c;
+  size_t refused = 0;
+  c.net.script = [&](const NodeId&, const NodeId&, bool reply, const std::string& head) {
+    const auto message = decode_block_message(head);
+    const bool is_unknown = !reply && message && message->kind == BlockMessageKind::kPlaces;
+    refused += is_unknown;
+    return is_unknown ? std::optional(std::vector<Duration>()) : std::nullopt;
+  };
+  c.refill(seconds(600));
+  EXPECT(refused > 0);
+}
+
 TEST_CASE("block repair: a second caller waits, and no block is fetched twice") {
   RepairCluster c(1, 4);
   c.fill();
