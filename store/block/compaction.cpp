@@ -156,10 +156,28 @@ Task<void> Compaction::reread(uint64_t segment) {
 }
 
 Task<Status> Compaction::move_all(std::vector<RecordWalk::Record>& records, Purpose purpose) {
+  std::vector<PlacedBlock> blocks;
+  for (const RecordWalk::Record& record : std::exchange(records, {})) {
+    const bool is_small =
+        record.head.id.index == 0 && record.place.payload_bytes < kSlowBodyBytesMin;
+    if (purpose != Purpose::kEvict || !is_small)
+      blocks.push_back({{record.head.home, record.head.id}, record.place});
+  }
+  // All are read before the first is appended, so that they share its sync.
   std::vector<Task<Status>> moves;
-  for (RecordWalk::Record& record : records) moves.push_back(move(std::move(record), purpose));
-  records.clear();
-  return together(std::move(moves));
+  for (std::span<const PlacedBlock> left = blocks; !left.empty();) {
+    const std::span<const PlacedBlock> near = reader_.neighbours_in(left);
+    std::vector<Result<SegmentReader::Record>> read = co_await reader_.read_neighbours(near);
+    for (size_t i = 0; i < near.size(); ++i) {
+      // Set aside, so that a peer's copy comes instead; or dropped meanwhile.
+      if (read[i].is(ErrorCode::kCorrupt) || read[i].is(ErrorCode::kNotFound)) continue;
+      CO_TRY(SegmentReader::Record live, std::move(read[i]));
+      if (near.size() > 1) live.second = Blob::copy(live.second.view());  // frees the gaps
+      moves.push_back(move(near[i], std::move(live), purpose));
+    }
+    left = left.subspan(near.size());
+  }
+  co_return co_await together(std::move(moves));
 }
 
 // Puts a record back into the index, if it is good and this node lacks its block.
@@ -189,21 +207,16 @@ Task<Status> Compaction::rescue(File& file, RecordWalk::Record record) {
 }
 
 // Appends the record to the active segment, if the index still finds its block here.
-Task<Status> Compaction::move(RecordWalk::Record record, Purpose purpose) {
-  const BlockKey key{record.head.home, record.head.id};
+Task<Status> Compaction::move(PlacedBlock block, SegmentReader::Record live, Purpose purpose) {
+  const BlockKey key = block.key;
   const bool evicts = purpose == Purpose::kEvict;
   CO_TRY(const std::optional<BlockPlace> place, co_await read_place(index_, key));
-  if (place != record.place) co_return Status();
-  if (evicts && key.id.index == 0 && place->payload_bytes < kSlowBodyBytesMin) co_return Status();
-  auto read = co_await reader_.read_record(key);
-  if (read.is(ErrorCode::kCorrupt)) co_return Status();   // set aside; a peer's copy comes instead
-  if (read.is(ErrorCode::kNotFound)) co_return Status();  // dropped meanwhile
-  CO_TRY(auto live, std::move(read));
+  if (place != block.place) co_return Status();
   const Tier to = evicts ? Tier::kSlow : tiers_.of_dir(files_.at(place->segment).dir);
   const MovedBy by = evicts ? MovedBy::kOther : MovedBy::kCompaction;
   // put() would find the block there already: write it as a new record.
   Status moved =
-      co_await tiers_.move(to, key, std::move(record.head.owner), std::move(live.second), by);
+      co_await tiers_.move(to, key, std::move(live.first.owner), std::move(live.second), by);
   if (!moved.is(ErrorCode::kStale)) co_return moved;
   co_return co_await extend_refusal(kv_, key, place->segment, tiers_.active(to).id());
 }

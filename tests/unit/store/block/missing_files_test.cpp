@@ -268,7 +268,7 @@ TEST_CASE("few segments stay open, and one that cannot be opened for now is not 
   EXPECT(at.readable(25) == 25);
 }
 
-TEST_CASE("compaction moves many small records with one sync") {
+TEST_CASE("compaction moves many small records with one read and one sync") {
   constexpr uint32_t kRecords = 600;
   FilledNode at;
   at.restart([] {});  // what follows has a segment of its own
@@ -279,9 +279,10 @@ TEST_CASE("compaction moves many small records with one sync") {
   at.restart([] {});
   REQUIRE(at.node.drop_now(block(3, 0)));
   at.disk().faults.sync_latency = std::chrono::milliseconds(10);
-  const uint64_t syncs = at.disk().syncs_done();
+  const uint64_t syncs = at.disk().syncs_done(), reads = at.disk().reads();
   at.compact();
   EXPECT(at.node.store->index().dead_bytes() == 0);
+  EXPECT(at.disk().reads() - reads < kRecords / 8);
   EXPECT(at.disk().syncs_done() - syncs < kRecords / 8);
   at.disk().crash_dropping_all();
   at.node.stop();
