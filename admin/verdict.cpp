@@ -93,7 +93,7 @@ void add_waiting_reasons(const std::vector<NodeView>& nodes, const NodeId& box, 
     if (!node.member && node.role != "joins") continue;
     owed += node.copies_owed;
     if (node.id != box) behind += node.partitions_behind;
-    // After a clean stop a node is healthy before it has read its index, which may have rotted.
+    // After a start a node is healthy before it has read its index, which may have rotted.
     if (node.id != box && node.metadata_unchecked)
       out.reasons.push_back("node " + node.name + " is still checking its metadata");
   }

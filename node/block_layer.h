@@ -24,7 +24,7 @@ class BlockLayer {
   BlockLayer(Runtime runtime, Scope& scope, MemoryBudget& memory, const Config& config, Kv& kv,
              Peers& peers, const Topology& topology, SegmentOptions segments);
 
-  // `summary`: as in SegmentStore::open. Errors: kCorrupt, kNoSpace, kIo.
+  // Errors: kCorrupt, kNoSpace, kIo.
   Task<Status> open();
   // REQUIRES: the scope is joined.
   Task<void> close();

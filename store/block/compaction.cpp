@@ -72,7 +72,8 @@ uint64_t Compaction::most_garbage() const {
 }
 
 Task<Result<bool>> Compaction::compact_one() {
-  if (running_ || tiers_.failed()) co_return false;
+  // A record is garbage if the index names another copy, whose file must not be truncated.
+  if (running_ || tiers_.failed() || !files_.is_measured()) co_return false;
   uint64_t worst = most_garbage();
   if (worst == 0) co_return false;
   running_ = true;

@@ -10,7 +10,7 @@ namespace covey {
 namespace {
 
 constexpr uint8_t kCheckpointFormat = 1;
-constexpr size_t kCountsAtOnce = 128;
+constexpr size_t kCountsAtOnce = 128, kCountBatchesAtOnce = 64;
 
 std::string partition_count_key(PartitionId home) {
   std::string key = table_begin(TableId::kBlockCounts);
@@ -117,15 +117,14 @@ Task<Status> SavedCounts::prepare_checkpoint() {
     CO_TRY_STATUS(co_await kv_.fold());
     needs_fold_ = false;
   }
-  while (!has_row_ && noted() > kCountsAtOnce) {
+  for (size_t i = 0; i < kCountBatchesAtOnce && !has_row_ && noted() > kCountsAtOnce; ++i) {
     CO_TRY_STATUS(write_with_counts(WriteBatch(), kCountsAtOnce));
-    CO_TRY_STATUS(co_await kv_.durable(kv_.visible_version()));
   }
   co_return Status();
 }
 
 Status SavedCounts::write_checkpoint() {
-  if (is_prevented_ || needs_fold_ || noted() > kCountsAtOnce)
+  if (needs_fold_ || noted() > kCountsAtOnce || files_.has_unscanned())
     return fail(ErrorCode::kUnavailable, "the block index is not completely saved");
   std::string value;
   Writer writer(value);

@@ -35,18 +35,15 @@ class SavedCounts {
   // The segment is the newest of its directory, and the only one there that may grow.
   void note_newest(uint64_t segment);
   void forget_newest();
-  // Some index rows bypassed the journal, so there is no checkpoint before the next fold.
+  // Something has bypassed the journal, so there is no checkpoint before the next fold.
   void note_unlogged() { needs_fold_ = true; }
-
-  // The next start has to open every file.
-  void prevent_checkpoint() { is_prevented_ = true; }
 
   // As Kv::write_deferred.
   Status write(WriteBatch batch);
   // The next write() erases the checkpoint.
   void invalidate() { is_valid_ = false; }
   bool has_checkpoint() const { return is_valid_ && files_.changes() == file_changes_; }
-  // Saves most of what was noted while there was no checkpoint. Errors: those of Kv.
+  // Saves a part of what was noted while there was no checkpoint. Errors: those of Kv.
   Task<Status> prepare_checkpoint();
   // REQUIRES: the counts in memory are exact. Errors: kUnavailable (not now), those of Kv.
   Status write_checkpoint();
@@ -66,7 +63,7 @@ class SavedCounts {
   std::set<PartitionId> homes_;
   std::set<uint64_t> newest_;  // those with Segment::newest
   uint64_t file_changes_ = 0;  // at the checkpoint
-  bool has_row_ = false, is_valid_ = false, needs_fold_ = false, is_prevented_ = false;
+  bool has_row_ = false, is_valid_ = false, needs_fold_ = false;
 };
 
 }  // namespace covey

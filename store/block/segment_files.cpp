@@ -177,6 +177,12 @@ uint64_t SegmentFiles::missing_digest() const {
   return digest;
 }
 
+bool SegmentFiles::has_unscanned() const {
+  return std::ranges::any_of(segments_, [](const auto& one) {
+    return one.second.file_bytes > one.second.end && one.second.file_bytes != Segment::kGrowing;
+  });
+}
+
 Task<Result<std::shared_ptr<File>>> SegmentFiles::file(uint64_t segment) {
   for (auto it = open_files_.begin(); it != open_files_.end(); ++it) {
     if (it->first != segment) continue;

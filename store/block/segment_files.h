@@ -109,6 +109,8 @@ class SegmentFiles {
   bool is_measured() const { return unmeasured_.empty(); }
   // Covers which files are missing or too short; 0: none is.
   uint64_t missing_digest() const;
+  // Whether a file may have records beyond its position, which only a start looks for.
+  bool has_unscanned() const;
   // A write to the data directory failed. Its segments are missing until the next start, because a
   // later sync could succeed without the data, and reads could come from the page cache.
   void set_failed(size_t dir, const Error& error);

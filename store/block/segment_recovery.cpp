@@ -114,6 +114,10 @@ Task<Status> SegmentRecovery::open_all(std::optional<uint64_t> missing_digest) {
 Task<Status> SegmentRecovery::save_found(uint64_t unless_below) {
   if (unsaved_bytes_ <= unless_below) co_return Status();
   unsaved_bytes_ = 0;
+  co_return co_await fold();
+}
+
+Task<Status> SegmentRecovery::fold() {
   Status saved = co_await kv_.fold();
   if (!saved.is(ErrorCode::kNoSpace)) co_return saved;
   index_.saved().note_unlogged();  // a full disk serves reads all the same
@@ -208,8 +212,7 @@ Task<Status> SegmentRecovery::scan_if_longer(Listed listed) {
   auto opened = co_await runtime_.disk.open(files_.path(listed.id), Disk::Open::kReadWrite);
   if (opened.is(ErrorCode::kIo)) {
     log_warn("{}; treating the newest blocks in this file as missing", opened.error().message);
-    if (!has_row) files_.remove(listed.id);            // else compaction would take it for empty
-    if (has_row) index_.saved().prevent_checkpoint();  // so that the next start tries again
+    if (!has_row) files_.remove(listed.id);  // else compaction would take it for empty
     matches_ = false;
     co_return Status();
   }
@@ -293,7 +296,7 @@ Task<Status> SegmentRecovery::scan(uint64_t id, File& file) {
   if (!SEEDED_BUG("block-recovered-unsynced")) {
     CO_TRY_STATUS(co_await file.sync());
   }
-  segment.end = std::max<uint64_t>(segment.end, file.size());
+  segment.file_bytes = segment.end = std::max<uint64_t>(segment.end, file.size());
   CO_TRY_STATUS(co_await add_found(id, std::move(found)));
   if (!matches_) unsaved_bytes_ += std::max<uint64_t>(files_.at(id).end - began, 1);
   co_return co_await save_found(kUnsavedSegments * options_.segment_bytes);
@@ -313,6 +316,10 @@ Task<Status> SegmentRecovery::add_found(uint64_t id, Found found) {
     recovered_(key);
     if (matches_ && is_counted(key) && index_.add(key, place, WriteBatch())) continue;
     matches_ = false;
+    // A later replay of the journal could otherwise erase the row again, behind the position.
+    if (!std::exchange(has_folded_, true)) {
+      CO_TRY_STATUS(co_await fold());
+    }
     WriteBatch batch;
     BlockIndex::remember(batch, key, place);
     CO_TRY_STATUS(co_await kv_.write_bulk(std::move(batch)));

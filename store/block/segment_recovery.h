@@ -48,6 +48,7 @@ class SegmentRecovery {
   bool is_counted(const BlockKey& key) const;
   Task<Status> add_found(uint64_t segment, Found found);
   Task<Status> save_found(uint64_t unless_below);
+  Task<Status> fold();
 
   const SegmentOptions& options_;
   Runtime runtime_;
@@ -58,7 +59,8 @@ class SegmentRecovery {
   std::function<void(BlockKey)> recovered_;
   std::vector<Listed> listed_;
   std::set<uint64_t> without_row_;
-  bool matches_ = false;        // the checkpoint
+  bool matches_ = false;  // the checkpoint
+  bool has_folded_ = false;
   uint64_t unsaved_bytes_ = 0;  // of segments: the next start would read them again
 };
 

@@ -49,7 +49,7 @@ class SegmentStore {
   // Which blocks are here, which versions are refused, and what that takes.
   const BlockIndex& index() const { return index_; }
 
-  // Additions to `batch` are written (unlogged) together with the block's place.
+  // Additions to `batch` are written together with the block's place.
   Task<Status> put(BlockKey key, BlockOwner owner, Blob payload, WriteBatch batch) {
     return put(key, std::move(owner), std::move(payload), std::move(batch), {});
   }

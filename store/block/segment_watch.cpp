@@ -13,6 +13,8 @@ namespace {
 // A look lists every file, so a node with many looks less often.
 constexpr Duration kWatchPause = std::chrono::seconds(5);
 constexpr size_t kSegmentsPerWatchPause = 2000, kWatchPausesMax = 12;
+constexpr int kMeasuresPerPass = 8;
+constexpr Duration kMeasurePause = std::chrono::milliseconds(100);
 
 }  // namespace
 
@@ -21,17 +23,20 @@ Job SegmentWatch::job() {
   job.name = "segment-files";
   job.pass = [this](Scope& scope) { return pass(scope); };
   job.pause = [this] {
+    if (!files_.is_measured()) return kMeasurePause;
     const size_t pauses =
         std::min(1 + files_.all().size() / kSegmentsPerWatchPause, kWatchPausesMax);
     return kWatchPause * static_cast<int64_t>(pauses);
   };
-  job.first_after = kWatchPause;
+  job.first_after = files_.is_measured() ? kWatchPause : kMeasurePause;
   job.warns = true;
   return job;
 }
 
 Task<Status> SegmentWatch::pass(Scope& scope) {
-  while (!files_.is_measured() && !scope.stop_requested()) {
+  // In several passes, so that a disk that goes missing meanwhile is noticed in time.
+  for (int round = 0; round < kMeasuresPerPass && !files_.is_measured() && !scope.stop_requested();
+       ++round) {
     CO_TRY_STATUS(co_await files_.measure_some(loop_, options_.segment_bytes));
     if (!is_counted()) stamps_.clear();  // a listing finds a short file again, with its length
   }

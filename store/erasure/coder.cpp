@@ -83,6 +83,7 @@ Task<Result<std::string>> Coder::ask(NodeId node, ErasureMessage message) {
 }
 
 Task<Result<uint64_t>> Coder::cut(PartitionId home, std::vector<Coding> codings, bool tells) {
+  CO_TRY_STATUS(blocks_.segments().watch().check_measured());
   for (const Coding& one : codings) co_await load_version(index(), home, one.version);
   const Replicas replicas = replicas_of(topology_, home);
   ErasureMessage message{ErasureMessage::Kind::kHasColumn, home, replicas.epoch,

@@ -44,12 +44,14 @@ Task<Result<PeerMessage>> ErasureService::serve(NodeId, PeerMessage request) {
   const BlockIndex& index = deps_.blocks.segments().index();
   PeerMessage reply;
   switch (message.kind) {
-    case ErasureMessage::Kind::kHasColumn:
+    case ErasureMessage::Kind::kHasColumn: {
+      CO_TRY_STATUS(deps_.blocks.segments().watch().check_measured());
       for (const Coding& one : message.codings)
         co_await load_version(index, message.home, one.version);
       for (const Coding& one : message.codings)
         reply.head += coder_.has_column(message.home, message.epoch, one) ? '1' : '0';
       co_return reply;
+    }
     case ErasureMessage::Kind::kAllHave:
       if (hints_.size() < kCodingHintsMax) hints_.push_back(std::move(message));
       co_return reply;

@@ -324,7 +324,7 @@ Task<Result<MergedReply>> LocalRows::answer(MergedRequest q) {
   }
   // What another node is told is durable here.
   if (batch.empty()) {
-    CO_TRY_STATUS(co_await kv_.durable(kv_.visible_version()));
+    CO_TRY_STATUS(co_await kv_.durable(kv_.awaited_version()));
   } else {
     CO_TRY_STATUS(co_await kv_.write(std::move(batch)));
   }

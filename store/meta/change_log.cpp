@@ -148,6 +148,15 @@ Result<ChangeLog::Page> ChangeLog::read_pages(PartitionId partition, LogPosition
   return page;
 }
 
+bool ChangeLog::discard_all() {
+  if (logs_.empty()) return false;
+  logs_.clear();
+  WriteBatch saved;  // also gives the fold something to write
+  saved.erase(node_row_key(kChangeLogsRow));
+  (void)kv_.write_unlogged(std::move(saved));
+  return true;
+}
+
 std::vector<PartitionId> ChangeLog::partitions() const {
   std::vector<PartitionId> all;
   all.reserve(logs_.size());

@@ -56,7 +56,8 @@ class ChangeLog {
   // damaged and is discarded now), kIo.
   Result<Page> read(PartitionId partition, LogPosition from, LogPosition to, size_t limit);
 
-  void discard_all() { logs_.clear(); }
+  // Durable after the next fold. False: there was no log.
+  bool discard_all();
   // Those with a log.
   std::vector<PartitionId> partitions() const;
   // Removes all readers but these, and those who are so far behind that comparing `rows` is

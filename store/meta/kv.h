@@ -142,7 +142,7 @@ class Kv {
   virtual Task<Status> write(WriteBatch batch) = 0;
   // As write(), but it causes no sync of its own: it becomes durable with the next batch that
   // somebody waits for, or when many are deferred. A crash loses it only with all later batches.
-  // It is accepted while the disk is nearly full.
+  // A nearly full disk accepts a limited amount of these.
   virtual Status write_deferred(WriteBatch batch) = 0;
   // Visible at once and as a whole, but durable only after the next fold: a crash may lose all or
   // some of its rows. For data that can be found again (queues, caches).
@@ -157,6 +157,8 @@ class Kv {
   // Completes when everything up to `version` is durable.
   virtual Task<Status> durable(KvVersion version) = 0;
   virtual KvVersion visible_version() const = 0;
+  // The same without the deferred batches at the end, for callers that do not depend on them.
+  virtual KvVersion awaited_version() const { return visible_version(); }
 
   // The number of durable batches over the whole life of the store. It never falls, unless the
   // store was restored from an older copy. Peers remember it, and so notice a store that forgot

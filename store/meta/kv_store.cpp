@@ -100,8 +100,10 @@ Task<Status> KvStore::open() {
     };
     CO_TRY_STATUS(co_await recovery.replay(i, std::move(sink)));
     if (rows_.bytes() < kept_bytes_max) continue;
-    CO_TRY_STATUS(
-        co_await rows_.fold_replayed({recovery.last_sequence(), found[i].header.generation}));
+    Status folded =
+        co_await rows_.fold_replayed({recovery.last_sequence(), found[i].header.generation});
+    // The previous process has held these rows in memory, and a full disk must not prevent a start.
+    if (!folded && !(options_.folds_later && folded.is(ErrorCode::kNoSpace))) co_return folded;
   }
   const KvVersion last = recovery.last_sequence();
   rows_.replayed(last);
@@ -157,11 +159,14 @@ Status KvStore::admit(const WriteBatch& batch, size_t bytes, Sync sync) const {
     return rows_.no_space()
                ? fail(ErrorCode::kNoSpace, "the metadata disk is full; free up space on it")
                : fail(ErrorCode::kOverloaded, "the disk cannot keep up with metadata writes");
-  bool roomy = share == Share::kAll || sync == Sync::kDeferred ||
+  // Deferred rows describe what is on other disks, so they may use a part of the tables.
+  const bool is_deferrable = sync == Sync::kDeferred && tables <= options_.table_bytes_max / 2;
+  bool roomy = share == Share::kAll || is_deferrable ||
                (share == Share::kRepair ? target_.room_for_repair() : target_.roomy());
   if (!roomy) return fail(ErrorCode::kNoSpace, "the metadata disk is full; free up space on it");
   // A repair may take the last file: it is folded while there is room, which gives files back.
-  size_t spares_kept = share < Share::kRepair && sync == Sync::kNow ? 1 : 0;
+  const bool is_repair = sync == Sync::kDeferred && target_.room_for_repair();
+  size_t spares_kept = share < Share::kRepair && !is_repair ? 1 : 0;
   bool fits = queue_.padded() + journal_padded(bytes + kRecordHeaderBytes) + kJournalSectorBytes <=
               journal_.room();
   if (fits || files_.spares() > spares_kept) return {};
@@ -340,6 +345,7 @@ void KvStore::tell_damage(const Error& error) {
 Task<void> KvStore::close() {
   closing_ = true;
   start_commit();
+  co_await rows_.stop_idle_folds();
   co_await folded_.close();
   co_await scope_.join();
   co_await rows_.folds_ended();

@@ -53,6 +53,7 @@ class KvStore : public Kv {
   uint64_t unfolded_bytes() const { return rows_.bytes(); }
   Task<Status> durable(KvVersion version) override;
   KvVersion visible_version() const override { return rows_.visible(); }
+  KvVersion awaited_version() const override { return awaited_; }
   Levels levels() const override;
   uint64_t durable_sequence() const override { return durability_.version(); }
   Task<Status> fold() override { return rows_.fold(); }

@@ -44,7 +44,8 @@ struct KvOptions {
   bool check = false;
   // Instead, its pages are checked as they are read, until verify() has passed (lmdb_paths.h).
   bool check_as_read = false;
-  // The replayed rows stay in memory until a fold is due. Each may need a page from the disk.
+  // The replayed rows stay in memory until a fold is due or the store is idle, because each may
+  // need a page from the disk.
   bool folds_later = false;
   // Most of the reserves for a full disk are made only when the store begins to fill.
   bool begins_small = false;
@@ -58,7 +59,7 @@ struct KvOptions {
   size_t batch_bytes_max = 4 * kMiB;    // of one batch; beyond it kTooLarge
 };
 
-// Opens or creates the store: reads LMDB's position, replays the journal from there, folds. Errors:
+// Opens or creates the store: reads LMDB's position, and replays the journal from there. Errors:
 // kCorrupt (acknowledged batches are damaged: the node must not vote; the message says what to do),
 // kIo, kNoSpace. `target` and what `runtime` refers to outlive the store.
 Task<Result<std::unique_ptr<Kv>>> open_kv(KvOptions options, Runtime runtime, FoldTarget& target);

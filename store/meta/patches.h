@@ -6,8 +6,9 @@
 
 namespace covey {
 
-// As Kv::write_deferred, but on a full disk the rows may bypass the journal. REQUIRES: `rows` has
-// only puts, whose values differ from the current ones at `offset` and nowhere else.
+// As Kv::write_deferred, but on a full or overloaded disk the rows may bypass the journal.
+// REQUIRES: `rows` has only puts, whose values differ from the current ones at `offset` and nowhere
+// else.
 Status write_patched(Kv& kv, WriteBatch rows, size_t offset);
 
 // The rows that a replayed batch has patched. Call it before any later batch is applied.

@@ -10,6 +10,8 @@ namespace covey {
 namespace {
 
 constexpr Duration kFoldRetryEvery = std::chrono::seconds(2);  // while the disk is full
+constexpr Duration kIdleFoldAfter = std::chrono::seconds(15);
+constexpr size_t kIdleFoldShare = 16;  // of a full table; single writes cause no fold
 
 }  // namespace
 
@@ -65,7 +67,17 @@ std::shared_ptr<const MemTable> UnfoldedRows::freeze(uint64_t sequence) {
 }
 
 Task<Status> UnfoldedRows::fold_replayed(FoldPosition covered) {
-  return target_.fold(freeze(covered.sequence), covered);
+  // A table that a full disk has refused goes first.
+  for (bool is_last = false; !is_last;) {
+    is_last = !folding_;
+    if (is_last) folding_ = freeze(covered.sequence), position_ = covered;
+    std::shared_ptr<const MemTable> table = folding_;
+    const Status folded = co_await target_.fold(std::move(table), position_);
+    no_space_ = folded.is(ErrorCode::kNoSpace);
+    if (!folded) co_return folded;
+    folding_.reset();
+  }
+  co_return Status();
 }
 
 void UnfoldedRows::start_fold_if_due() {
@@ -77,7 +89,28 @@ void UnfoldedRows::start_fold_if_due() {
                             (no_more_files && files_.spares() <= 1 &&
                              journal_.held_bytes() > options_.journal_file_bytes) ||
                             journal_.held_bytes() > options_.journal_file_bytes * 5 / 2;
-  if (due) start_fold();
+  if (due) return start_fold();
+  if (options_.folds_later && active_->bytes() >= options_.fold_bytes / kIdleFoldShare &&
+      !std::exchange(awaits_idle_, true))
+    idle_scope_.spawn(fold_when_idle());
+}
+
+// Rows that stay in the journal would be folded after the next power cut, when the disk is needed.
+Task<void> UnfoldedRows::fold_when_idle() {
+  for (KvVersion seen = 0; std::exchange(seen, visible_) != visible_;) {
+    const bool goes_on = co_await idle_scope_.sleep(runtime_.clock, kIdleFoldAfter);
+    if (!goes_on) co_return;
+  }
+  awaits_idle_ = false;
+  const bool is_worthwhile = active_->bytes() >= options_.fold_bytes / kIdleFoldShare;
+  if (is_worthwhile && !running_ && !folding_ && !durability_.failed() && target_.roomy())
+    start_fold();
+}
+
+Task<void> UnfoldedRows::stop_idle_folds() {
+  awaits_idle_ = true;
+  idle_scope_.request_stop();
+  return idle_scope_.join();
 }
 
 void UnfoldedRows::start_fold_for_scans() {

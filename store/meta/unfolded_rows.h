@@ -43,7 +43,7 @@ class UnfoldedRows {
 
   // ---- Folding
 
-  // While the journal is replayed, and after the last batch.
+  // While the journal is replayed, and after the last batch. Errors: as fold_once().
   Task<Status> fold_replayed(FoldPosition covered);
   void replayed(KvVersion last) { visible_ = last; }
   void start_fold_if_due();
@@ -58,11 +58,14 @@ class UnfoldedRows {
   Task<Status> fold();
   // Waits for the fold that is under way, and for those that follow at once.
   Task<void> folds_ended();
+  // Before the store closes.
+  Task<void> stop_idle_folds();
   bool no_space() const { return no_space_; }  // the target could not grow
 
  private:
   std::shared_ptr<const MemTable> freeze(uint64_t sequence);
   Task<void> fold_in_background();
+  Task<void> fold_when_idle();
 
   const KvOptions& options_;
   Runtime runtime_;
@@ -81,7 +84,8 @@ class UnfoldedRows {
   FoldPosition position_;  // what folding_ covers
   TimePoint retry_at_;
   uint64_t erased_passed_ = 0;  // by scans, since the last fold
-  bool running_ = false;
+  bool running_ = false, awaits_idle_ = false;
+  Scope idle_scope_;
   bool no_space_ = false;
   Event ended_;
 };

@@ -32,7 +32,7 @@ Task<Status> Checkpoint::restore() {
   CO_TRY_STATUS(read_cursors(matches));
   if (!matches) {
     // This node may have lost or regained blocks, which its readers learn from the missing logs.
-    change_log_of(deps_.kv).discard_all();
+    if (change_log_of(deps_.kv).discard_all()) deps_.segments.saved().note_unlogged();
     co_return Status();
   }
   log_info("skipping the index scan: the segment files match the last checkpoint");

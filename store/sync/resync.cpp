@@ -16,6 +16,8 @@ constexpr size_t kFewDue = 4;  // partitions that need no comparing of digests f
 // The logs of a partition that is being written are read this much more often, while its changed
 // rows are still in memory.
 constexpr int kLogReadsPerPause = 10;
+// They are also read after about 250 writes, which bounds what a crash leaves to compare.
+constexpr uint64_t kChangesPerLogRead = 512;
 // An empty partition moves no data. It only waits for round trips, so many are checked at once.
 constexpr size_t kEmptyAtOnce = 16;
 // Blocks that are lost for good are looked for until their objects are deleted. The pause is this
@@ -211,7 +213,9 @@ void Resync::follow_time() {
   for (auto& [partition, state] : states_) {
     if (state.pass && !state.pass->rows_done) continue;
     const Duration age = now - (state.pass ? state.pass->rows_ended : state.compared);
-    const bool changed = registers_.replica().changes(partition) != state.changes;
+    const uint64_t changes = registers_.replica().changes(partition) - state.changes;
+    const bool changed = changes > 0;
+    if (state.follows_logs && !state.pass && changes >= kChangesPerLogRead) state.due = true;
     // Comparing costs traffic between sites, so check_resting() stands in for it.
     state.rests = distant && state.comparisons_owed == 0 && state.verified && !changed;
     Duration pause = comparison_pause(settings_.every, static_cast<int64_t>(state.size));

@@ -55,6 +55,9 @@ void check_counts(BlockNode& node) {
     return std::tuple(index.live_bytes(), index.dead_bytes(), index.bytes_of(3));
   };
   const auto saved = counts();
+  Scope scope;
+  const Job measure = node.store->watch().job();  // compaction waits for it
+  REQUIRE(node.host.loop.run(measure.pass(scope)));
   REQUIRE(node.host.loop.run(node.store->watch().look()));
   EXPECT((counts() == saved));
 }

@@ -118,6 +118,21 @@ TEST_CASE("checkpoint: a truncated file that the start has not opened is found b
   EXPECT(t.node.store->damaged().reports(3) > 0);
 }
 
+TEST_CASE("checkpoint: there is none while a file that has returned may have unindexed blocks") {
+  CheckpointedNode t;
+  REQUIRE(t.node.put_now(block(1, kCheckpointedBlocks), 5000));
+  const std::string newest = t.file_of(kCheckpointedBlocks);
+  t.node.cut_power();
+  REQUIRE(t.loop.run(t.node.host.disk.rename(newest, "/data/away")));
+  EXPECT_FALSE(t.starts_from_checkpoint());
+  REQUIRE(t.loop.run(t.node.host.disk.rename("/data/away", newest)));
+  REQUIRE(t.loop.run(t.node.store->watch().look()));
+  EXPECT(t.loop.run(BlockNode::save_checkpoint(t.node)).is(ErrorCode::kUnavailable));
+  t.node.stop();
+  EXPECT_FALSE(t.starts_from_checkpoint());
+  EXPECT(t.has(kCheckpointedBlocks));
+}
+
 TEST_CASE("segments: a position does not pass the records whose rows are still deferred") {
   constexpr uint32_t kTogether = 200;  // only the rows of the first ones start a commit
   CheckpointedNode t;

@@ -158,6 +158,36 @@ TEST_CASE("a store that folds later serves while its first fold takes an hour") 
   EXPECT(t.target->get("before").value() == "kept");
 }
 
+TEST_CASE("a store whose full disk cannot take the replayed rows starts, and folds them later") {
+  SimKv t(5);
+  t.options.folds_later = true;
+  REQUIRE(t.start().has_value());
+  t.rows.full = true;
+  int rows = 0;
+  while (t.loop.run(t.kv->write(one_put(std::to_string(rows), std::string(100, 'v'))))) ++rows;
+  t.host.disk.crash();
+  t.stop();
+  t.options.table_bytes_max /= 2;  // so that the replay has to fold
+  REQUIRE(t.start().has_value());
+  for (int row = 0; row < rows; ++row) EXPECT(value_of(*t.kv, std::to_string(row)).has_value());
+  t.rows.full = false;
+  REQUIRE(t.loop.run(t.kv->fold()).has_value());
+  EXPECT(std::cmp_equal(t.rows.rows.size(), rows));
+}
+
+TEST_CASE("a store folds when it becomes idle, unless it has few rows to fold") {
+  SimKv t(5);
+  t.options.folds_later = true;
+  t.options.fold_bytes = 16 * kKiB;
+  REQUIRE(t.start().has_value());
+  REQUIRE(t.loop.run(t.kv->write(one_put("small", "v"))).has_value());
+  t.loop.run_for(std::chrono::minutes(1));
+  EXPECT(t.rows.rows.empty());
+  REQUIRE(t.loop.run(t.kv->write(one_put("larger", std::string(kKiB, 'v')))).has_value());
+  t.loop.run_for(std::chrono::minutes(1));
+  EXPECT(t.rows.rows.size() == 2);
+}
+
 TEST_CASE("more than the queue takes is refused, not queued") {
   SimKv t(3);
   t.host.disk.faults.sync_latency = std::chrono::seconds(1);
