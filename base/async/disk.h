@@ -36,6 +36,8 @@ class File {
   // As read(), of what nobody is likely to read again soon: it takes no room in the page cache from
   // what is, and comes from the disk itself where that is possible.
   virtual Task<Result<Blob>> read_once(uint64_t offset, size_t size_bytes) = 0;
+  // Asks the disk for a range that will be read soon, and completes without waiting for the data.
+  virtual Task<void> prefetch(uint64_t /*offset*/, uint64_t /*size_bytes*/) { co_return; }
   // Writes the pieces one after the other at `offset`. Errors: kIo, kNoSpace (some of it may have
   // been written).
   virtual Task<Status> write(uint64_t offset, std::vector<Blob> pieces) = 0;

@@ -3,6 +3,7 @@
 #include <fcntl.h>
 #include <fmt/core.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <system_error>
 
@@ -44,6 +45,14 @@ std::string read_up_to(int fd, size_t bytes_max) {
   }
   text.resize(size);
   return text;
+}
+
+void prefetch_file(int fd, uint64_t begin, uint64_t end) {
+  // Linux cuts a longer request to the device's limit, which may be this low.
+  constexpr uint64_t kStepBytes = uint64_t{128} * 1024;
+  for (uint64_t at = begin; at < end; at += kStepBytes)
+    (void)::posix_fadvise(fd, static_cast<off_t>(at),
+                          static_cast<off_t>(std::min(end - at, kStepBytes)), POSIX_FADV_WILLNEED);
 }
 
 }  // namespace covey

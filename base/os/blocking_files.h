@@ -3,6 +3,7 @@
 
 #include <unistd.h>
 
+#include <cstdint>
 #include <string>
 
 #include "base/core/result.h"
@@ -28,5 +29,7 @@ Status write_synced(const std::string& path, const std::string& text);
 
 // Reads until the end of the file, an error or `bytes_max`, and returns what came before.
 std::string read_up_to(int fd, size_t bytes_max);
+// Starts reading [begin, end) into the page cache. An unreadable sector is no error.
+void prefetch_file(int fd, uint64_t begin, uint64_t end);
 
 }  // namespace covey

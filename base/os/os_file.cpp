@@ -14,6 +14,7 @@
 
 #include "base/core/check.h"
 #include "base/core/round.h"
+#include "base/os/blocking_files.h"
 #include "base/os/descriptors.h"
 
 namespace covey {
@@ -159,6 +160,14 @@ Task<Result<Blob>> OsFile::read_once(uint64_t offset, size_t size_bytes) {
   size_bytes = available(offset, size_bytes);
   auto all = [this, offset, size_bytes] { return read_direct(offset, size_bytes); };
   co_return co_await io_.run(std::move(all));
+}
+
+Task<void> OsFile::prefetch(uint64_t offset, uint64_t size_bytes) {
+  auto ask = [this, offset, size_bytes] {
+    prefetch_file(fd_, offset, offset + size_bytes);
+    return true;
+  };
+  (void)co_await io_.run(std::move(ask));
 }
 
 Result<Blob> OsFile::read_direct(uint64_t offset, size_t size_bytes) {

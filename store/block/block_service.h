@@ -50,6 +50,10 @@ class BlockService : public Blocks, public PeerHandler {
                          bool sealed = false) override;
   Task<bool> lost(PartitionId home, std::vector<BlockId> ids, TimePoint deadline) override;
   uint32_t read_step(PartitionId home, BlockId id) const override;
+  bool has_hard_disks() const override { return !segments_.options().hard_disk_dirs.empty(); }
+  Task<void> prefetch(std::vector<BlockKey> blocks) override {
+    return segments_.reader().prefetch(std::move(blocks));
+  }
   Task<Status> drop_local(PartitionId home, VersionId version,
                           RefusalTerm term = RefusalTerm::kPermanent) override;
   void abandon(PartitionId home, VersionId version) override { writes_.abandon(home, version); }

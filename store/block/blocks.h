@@ -109,6 +109,10 @@ class Blocks {
   // The best size for one get(). Where this node should have the block: a piece that stays in the
   // processor's cache from the check to the socket. Elsewhere: a whole block.
   virtual uint32_t read_step(PartitionId home, BlockId id) const = 0;
+  virtual bool has_hard_disks() const { return false; }
+  // Asks this node's hard disks for those of the blocks that they hold, so that get() finds them in
+  // the page cache. It does not wait for the data.
+  virtual Task<void> prefetch(std::vector<BlockKey> /*blocks*/) { co_return; }
 
   // Marks all local blocks of `version` as deleted, and refuses later ones. Compaction then frees
   // their space. Durable when it completes. REQUIRES: no row names the version any more, as the

@@ -24,12 +24,13 @@ inline constexpr uint64_t kHardDiskGapBytes = 512 * kKiB, kFlashGapBytes = 16 * 
 
 // The first block and its neighbours. REQUIRES: `blocks` is sorted by position, and not empty.
 inline std::span<const PlacedBlock> first_neighbours(std::span<const PlacedBlock> blocks,
-                                                     uint64_t gap_bytes) {
+                                                     uint64_t gap_bytes,
+                                                     uint64_t bytes_max = kNeighboursBytesMax) {
   const BlockPlace& first = blocks.front().place;
   size_t count = 1;
   while (count < blocks.size() && blocks[count].place.segment == first.segment &&
          blocks[count].place.start <= blocks[count - 1].end() + gap_bytes &&
-         blocks[count].end() <= first.start + kNeighboursBytesMax)
+         blocks[count].end() <= first.start + bytes_max)
     ++count;
   return blocks.first(count);
 }

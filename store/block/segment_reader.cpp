@@ -130,6 +130,25 @@ bool SegmentReader::seeks_slowly(uint64_t segment) const {
   return found && options_.hard_disk_dirs.contains(found->dir);
 }
 
+Task<void> SegmentReader::prefetch(std::vector<BlockKey> keys) {
+  std::vector<PlacedBlock> blocks;
+  co_await index_.kv().load([&] {
+    blocks.clear();
+    for (const BlockKey& key : keys) {
+      const std::optional<BlockPlace> place = index_.find(key).value_or(std::nullopt);
+      if (place && seeks_slowly(place->segment)) blocks.push_back({key, *place});
+    }
+  });
+  std::ranges::sort(blocks, {}, &PlacedBlock::position);
+  for (std::span<const PlacedBlock> left = blocks; !left.empty();) {
+    const std::span<const PlacedBlock> near = first_neighbours(left, kHardDiskGapBytes, UINT32_MAX);
+    const BlockPlace& first = near.front().place;
+    const Result<std::shared_ptr<File>> file = co_await files_.file(first.segment);
+    if (file) co_await (*file)->prefetch(first.start, near.back().end() - first.start);
+    left = left.subspan(near.size());
+  }
+}
+
 std::span<const PlacedBlock> SegmentReader::neighbours_in(
     std::span<const PlacedBlock> blocks) const {
   const bool seeks = seeks_slowly(blocks.front().place.segment);

@@ -35,6 +35,9 @@ class SegmentReader {
   using Record = std::pair<RecordHead, Blob>;
   Task<Result<Record>> read_record(BlockKey key);
 
+  // As Blocks::prefetch.
+  Task<void> prefetch(std::vector<BlockKey> keys);
+
   // As first_neighbours(), for the kind of disk that has the first block.
   std::span<const PlacedBlock> neighbours_in(std::span<const PlacedBlock> blocks) const;
   // As read_record() for each block, but with one read and without the index if all is well. A

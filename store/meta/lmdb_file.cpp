@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "base/core/limits.h"
+#include "base/os/blocking_files.h"
 #include "base/os/descriptors.h"
 
 namespace covey {
@@ -25,8 +26,6 @@ constexpr uint16_t kIntegerKey = 0x08, kNoSubdir = 0x4000;  // of the free list'
 constexpr uint64_t kPageBytesMin = 512, kPageBytesMax = 64 * kKiB;
 // The last pages of a transaction may be free again before they are written.
 constexpr uint64_t kUnwrittenPagesMax = 64 * 1024;
-// Linux cuts a longer request to the device's limit, which may be this low.
-constexpr uint64_t kPrefetchBytesMax = 128 * kKiB;
 
 size_t even(size_t n) { return (n + 1) & ~size_t{1}; }
 
@@ -148,12 +147,7 @@ void LmdbFile::prefetch(const LmdbPage& branch, size_t first_node, size_t count)
       prefetch(page * state_.page_bytes, (page + 1) * state_.page_bytes);
 }
 
-void LmdbFile::prefetch(uint64_t begin, uint64_t end) const {
-  for (uint64_t at = begin; at < end; at += kPrefetchBytesMax)
-    (void)::posix_fadvise(fd_, static_cast<off_t>(at),
-                          static_cast<off_t>(std::min(end - at, kPrefetchBytesMax)),
-                          POSIX_FADV_WILLNEED);
-}
+void LmdbFile::prefetch(uint64_t begin, uint64_t end) const { prefetch_file(fd_, begin, end); }
 
 Result<LmdbPage> LmdbFile::page(uint64_t number, bool leaf) const {
   if (number < 2 || number > state_.last_page) return damaged(number, "no such page");

@@ -191,6 +191,11 @@ class LocalBlocks : public Blocks {
                           [this](const BlockId& id) { return !blocks.contains(id); });
   }
   uint32_t read_step(PartitionId, BlockId) const override { return 256 * 1024; }
+  bool has_hard_disks() const override { return on_hard_disk; }
+  Task<void> prefetch(std::vector<BlockKey> keys) override {
+    prefetches.push_back(keys.size());
+    co_return;
+  }
   Task<Status> drop_local(PartitionId, VersionId version, RefusalTerm) override {
     std::erase_if(blocks, [&](const auto& entry) { return entry.first.version == version; });
     co_return Status();
@@ -201,7 +206,9 @@ class LocalBlocks : public Blocks {
   Usage usage() const override { return {}; }
 
   std::map<BlockId, std::string> blocks;
-  int sealed_calls = 0;  // puts and gets that would need no TLS
+  bool on_hard_disk = false;
+  std::vector<size_t> prefetches;  // the number of blocks in each
+  int sealed_calls = 0;            // puts and gets that would need no TLS
 };
 
 }  // namespace covey

@@ -12,6 +12,11 @@ namespace {
 // Fetched ahead of the one being sent: enough to keep a disk or a peer busy, little enough for
 // 1,000 readers.
 constexpr size_t kReadAheadPieces = 2;
+// A hard disk seeks whenever it turns to another reader, so it is asked for this much at once. The
+// bytes wait in the page cache, which the kernel can reclaim, so only a quarter of them is leased.
+// The lease limits how many readers do so: they would evict each other's bytes.
+constexpr size_t kPrefetchedBytes = 8 * kMiB, kPrefetchLeaseBytes = kPrefetchedBytes / 4;
+constexpr size_t kPrefetchedBlocksMax = 16;
 // A reader that finds no memory goes on in such steps, one at a time: many clients that take their
 // bodies slowly must not keep others from being served.
 constexpr uint32_t kShortStepBytes = 64 * kKiB;
@@ -31,8 +36,9 @@ struct ReadPiece {
   Blob memory;                               // an inline part: nothing to fetch
   std::shared_ptr<const BodyCipher> cipher;  // null: they are plain in the block, too
   bool is_quick = false;                     // the cipher takes no longer than the checksum
-  uint64_t block_size = 0;                   // of plain bytes
-  uint64_t first_chunk = 0;                  // the body's chunk with which the block begins
+  bool is_prefetched = false;
+  uint64_t block_size = 0;   // of plain bytes
+  uint64_t first_chunk = 0;  // the body's chunk with which the block begins
 };
 
 Task<Result<Blob>> open_sealed(Pool& cpu, const ReadPiece& piece, Blob sealed, uint64_t first) {
@@ -105,6 +111,7 @@ class ExtentReader : public BodyReader {
       co_return co_await get_leased(runtime_.cpu, blocks_, std::move(piece), deadline(),
                                     std::move(lease));
     }
+    if (may_prefetch()) co_await prefetch();
     start_fetches();
     std::shared_ptr<Fetch> first = std::move(ahead_.front());
     ahead_.pop_front();
@@ -138,8 +145,36 @@ class ExtentReader : public BodyReader {
     return piece;
   }
 
+  // Whether the next piece begins a new stretch of several blocks. Half of the memory is left to
+  // the pieces themselves.
+  bool may_prefetch() {
+    if (pieces_.empty() || pieces_.front().is_prefetched) return false;
+    prefetch_lease_ = {};
+    if (pieces_.front().block == pieces_.back().block || !blocks_.has_hard_disks() ||
+        memory_.used() + kPrefetchLeaseBytes > memory_.limit() / 2)
+      return false;
+    prefetch_lease_ = memory_.try_acquire(kPrefetchLeaseBytes).value_or(MemoryLease());
+    return static_cast<bool>(prefetch_lease_);
+  }
+
+  Task<void> prefetch() {
+    std::vector<BlockKey> keys;
+    size_t bytes = 0;
+    for (ReadPiece& piece : pieces_) {
+      const BlockKey key{piece.home, piece.block};
+      if (keys.empty() || keys.back() != key) {
+        if (bytes >= kPrefetchedBytes || keys.size() == kPrefetchedBlocksMax) break;
+        keys.push_back(key);
+      }
+      piece.is_prefetched = true, bytes += piece.size;
+    }
+    return blocks_.prefetch(std::move(keys));
+  }
+
   void start_fetches() {
     while (!pieces_.empty() && ahead_.size() < 1 + kReadAheadPieces) {
+      // The next stretch must be prefetched first, or its first read would cost a seek of its own.
+      if (prefetch_lease_ && !pieces_.front().is_prefetched) break;
       MemoryLease lease = lease_next();
       if (!lease && pieces_.front().memory.empty() && !ahead_.empty()) break;
       auto slot = std::make_shared<Fetch>();
@@ -252,6 +287,7 @@ class ExtentReader : public BodyReader {
   std::string client_key_;
   uint64_t at_, end_;
   std::deque<ReadPiece> pieces_;
+  MemoryLease prefetch_lease_;
   std::deque<std::shared_ptr<Fetch>> ahead_;
 };
 

@@ -33,6 +33,25 @@ TEST_CASE_FIXTURE(ObjectsFixture, "a body waits for memory, for a while; readers
   EXPECT(memory.bodies.used() + memory.small_bodies.used() + memory.reads.used() == 0);
 }
 
+TEST_CASE_FIXTURE(ObjectsFixture, "a hard disk reads ahead within the range, if there is memory") {
+  const std::string body = sample(20 * kMiB);
+  REQUIRE(put("k", body).has_value());
+  const auto prefetches_for = [&](uint64_t first, uint64_t bytes) {
+    RangeSpec range;
+    range.first = first, range.last = first + bytes - 1;
+    EXPECT((get("k", range).value() == body.substr(first, bytes)));
+    EXPECT(memory.reads.used() == 0);
+    return std::exchange(blocks.prefetches, {});
+  };
+  EXPECT(prefetches_for(0, body.size()).empty());
+  blocks.on_hard_disk = true;
+  EXPECT(prefetches_for(0, body.size()) == std::vector<size_t>{8, 8, 4});
+  EXPECT(prefetches_for(kMiB + 5, 2 * kMiB) == std::vector<size_t>{3});
+  EXPECT(prefetches_for(kMiB, kMiB).empty());
+  memory.reads.set_limit(3 * kMiB);
+  EXPECT(prefetches_for(0, body.size()).empty());
+}
+
 TEST_CASE_FIXTURE(ObjectsFixture, "ranges") {
   std::string bytes = sample(2'500'000);
   REQUIRE(put("k", bytes).has_value());
