@@ -153,6 +153,9 @@ class Disk:
         self.unmount()
         device = run("losetup", "--find", "--show", "--direct-io=on", self.serve() if counted else self.image)
         self.mounted.callback(run, "losetup", "--detach", device)
+        rotational = kernel_file("sys/block", os.path.basename(device), "queue/rotational")
+        self.mounted.callback(write, rotational, read(rotational))
+        write(rotational, "1")  # a node reads ahead and through gaps only on hard disks
         run("mount", "-o", "noatime" if counted else "noatime,nobarrier", device, self.path)
         self.mounted.callback(until, "the disk is unmounted", lambda: run("umount", self.path) == "", seconds=30)
 
