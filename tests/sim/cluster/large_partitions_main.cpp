@@ -193,7 +193,10 @@ void a_power_cut_keeps_the_committed_flags(LargeCluster& c) {
   c.fill();
   EXPECT(c.loop.run(c.at(2).kv().fold()).has_value());
   c.put_range(kObjects, 3);
-  c.loop.run_for(1min);
+  for (int i = 0; i < 12; ++i) {  // an idle store would fold the flags
+    save_due_time(c.at(2).kv(), c.at(2).clock(), "unused", 1h);
+    c.loop.run_for(5s);
+  }
   c.nodes[2]->crash(SimNode::Crash::kPower);
   c.start(2);
   for (const auto& [key, rank] : c.heads(2))
@@ -419,8 +422,8 @@ constexpr Scenario kScenarios[] = {
     {"lacking at the cut", a_lacking_partition_is_not_inherited, "checkpoint-keeps-incomplete"},
     {"older metadata", older_metadata_replays_the_logs},
     {"missing pages", a_log_without_its_pages_is_discarded, "changelog-damage-kept"},
-    {"short file", a_shortened_file_is_noticed, "changelog-files-unchecked"},
-    {"new log", a_new_log_is_not_the_old_one, "changelog-any-id"},
+    {"short file", a_shortened_file_is_noticed},
+    {"new log", a_new_log_is_not_the_old_one},
     {"rows in doubt", a_cursor_waits_for_rows_in_doubt, "changelog-passes-doubts"},
     {"new layout", cursors_last_for_one_tenure, "changelog-any-tenure"},
     {"offline reader", an_offline_reader_does_not_pin_the_log},

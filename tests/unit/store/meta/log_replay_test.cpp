@@ -81,6 +81,8 @@ TEST_CASE("change log: logs that the last fold has not saved are ignored") {
   ++t.node.rows.position->sequence;  // an older release has folded "b"
   t.start();
   EXPECT_FALSE(t.log().contains(0, begin));
+  t.log().subscribe(0, NodeId(), {});  // a new log has the same offset
+  EXPECT_FALSE(t.log().contains(0, begin));
 }
 
 TEST_CASE("a replayed patch changes only the version of the row that it was made for") {
