@@ -33,7 +33,6 @@ Task<Status> StorageMover::catch_up_blocks(PartitionId partition, TimePoint dead
   // The next layout relies on the blocks that are here already, which the catch-up does not read.
   if (blocks_.estimate(partition) > 0) {
     const TimePoint since = now - std::min(now - epoch_since_, kSampleLasts);
-    CO_TRY_STATUS(probe_.check_measured());
     CO_TRY_STATUS(co_await probe_.confirm(since, deadline));
   }
   CO_TRY(BlockRepair::Report done, co_await blocks_.catch_up(partition, deadline));

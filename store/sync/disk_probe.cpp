@@ -42,6 +42,7 @@ std::string DiskProbe::doubt() const {
 }
 
 Task<Status> DiskProbe::confirm(TimePoint since, TimePoint deadline) {
+  CO_TRY_STATUS(check_measured());  // a sample is unlikely to meet a single truncated file
   const auto is_decided = [&] {
     return job_ == nullptr || scrub_.follows_damage() ||
            (last_round_ && last_round_->began >= since);
