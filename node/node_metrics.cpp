@@ -9,7 +9,7 @@ void tell_disks(MetricText& out, const DiskWatch& disks, uint64_t capacity_bytes
   out.add("covey_capacity_bytes", "Storage capacity that this node offers to the cluster.",
           capacity_bytes);
   out.add("covey_metadata_used_bytes",
-          "Size of the metadata and of objects up to 4 KiB on this node.", space.row_bytes);
+          "Size of the metadata on this node, including the smallest objects.", space.row_bytes);
   out.add("covey_room_bytes", "Free space for objects on this node.", room_on(space));
   out.family(
       "covey_disk_size_bytes",

@@ -2,6 +2,7 @@
 
 #include "store/erasure/service.h"
 #include "store/sync/audit.h"
+#include "store/sync/body_mover.h"
 #include "store/sync/changed_blocks.h"
 #include "store/sync/checkpoint.h"
 #include "store/table/local_reads_setting.h"
@@ -24,6 +25,12 @@ Task<Status> wait_and_run(Storage& storage, Clock& clock, Scope& scope, Task<Sta
     if (!goes_on) co_return Status();
   }
   co_return co_await std::move(pass);
+}
+
+Task<Result<Blob>> read_first_block(SegmentStore& segments, PartitionId home, VersionId version) {
+  CO_TRY(SegmentReader::Stored stored,
+         co_await segments.get({home, {version, 0}}, 0, SegmentReader::kWholeBlock));
+  co_return std::move(stored.bytes);
 }
 
 // A job that scans all metadata would take the page cache and the loop from a catch-up.
@@ -74,6 +81,7 @@ Task<Status> Storage::open(std::function<void(const Error&)> fatal) {
   segments.cache = {config_.cache_dir, config_.cache_bytes};
   segments.written_ms = tuning_.written_ms;
   segments.hard_disk_dirs = tuning_.hard_disk_dirs;
+  segments.carried_bytes_max = tuning_.carried_bytes_max;
   segments.waits = tuning_.disk_waits;
   segments.sample_rng = tuning_.sample_rng;
   segments.segment_bytes = tuning_.segment_bytes;
@@ -103,6 +111,8 @@ Task<Status> Storage::open(std::function<void(const Error&)> fatal) {
                                                     TimePoint deadline) {
     return blocks_->service().await_copy({home, {version, 0}}, deadline);
   };
+  rows_->registers().replica().read_moved_body =
+      std::bind_front(read_first_block, std::ref(blocks_->service().segments()));
   accounts_ = std::make_unique<Accounts>(runtime_, scope_, kv_, peers_, topology_);
   const std::vector<std::string> secrets = raw_secrets(secrets_);
   CO_TRY_STATUS(accounts_->open(secrets));
@@ -178,6 +188,8 @@ void Storage::start() {
   for (Job& job : blocks_->service().jobs()) jobs_.start(scope_, std::move(job));
   jobs_.start(scope_, blocks_->scrub().job());
   blocks_->probe().start(jobs_, scope_);
+  body_mover_ = std::make_unique<BodyMover>(runtime_, kv_, topology_, blocks_->service());
+  body_mover_->start(jobs_, scope_, tuning_.body_pause);
   if (config_.role == NodeRole::kArbiter) jobs_.start(scope_, blocks_->arbiter_job());
   jobs_.start(scope_, after_catch_up(*this, runtime_.clock, erasure_->job()));
   jobs_.start(scope_, objects_->losses().job());

@@ -24,6 +24,7 @@
 namespace covey {
 
 class Audit;
+class BodyMover;
 class Checkpoint;
 class ErasureService;
 
@@ -37,9 +38,11 @@ struct StorageTuning {
   std::optional<Duration> audit_pause;
   SyncSizes sync_sizes;
   Duration erasure_pause = std::chrono::seconds(10);
+  Duration body_pause = std::chrono::seconds(5);
   uint64_t evict_below_percent = SegmentOptions().evict_below_percent;
   decltype(SegmentOptions::written_ms) written_ms;  // simulated files have no times
   std::set<size_t> hard_disk_dirs;
+  size_t carried_bytes_max = kCarriedBytesMax;
   DiskWaits* disk_waits = nullptr;
   Rng* sample_rng = nullptr;
   bool has_aes = has_aes_instructions();
@@ -122,6 +125,7 @@ class Storage {
   std::unique_ptr<Checkpoint> checkpoint_;
   std::unique_ptr<Resync> resync_;
   std::unique_ptr<Audit> audit_;
+  std::unique_ptr<BodyMover> body_mover_;
 };
 
 }  // namespace covey

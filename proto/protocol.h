@@ -13,7 +13,7 @@ inline constexpr uint32_t kPeerProtocol = 1;
 // (docs/internals/adr/0012-levels.md). This is the highest level that this release knows; it also
 // knows all lower levels. Messages, fields and rows that an older release would not understand get
 // the next number. They are sent and stored only when the layout's level has reached that number.
-inline constexpr uint32_t kClusterLevel = 15;
+inline constexpr uint32_t kClusterLevel = 16;
 // From these levels on every node applies the policies of buckets and users, and knows sessions,
 // roles and groups.
 inline constexpr uint32_t kPolicyLevel = 2;
@@ -44,5 +44,7 @@ inline constexpr uint32_t kRestoreLevel = 14;  // whichever node comes first doe
 // Revocations outrank changes, deleted accounts are erased, and sessions depend on their key's
 // secret (adr/0037-accounts.md).
 inline constexpr uint32_t kAccountsLevel = 15;
+// An inline body may be a block, and may have up to 64 KiB (adr/0039-small-objects.md).
+inline constexpr uint32_t kMovedBodiesLevel = 16;
 
 }  // namespace covey

@@ -15,6 +15,11 @@ bool GossipTopology::is_distant(const NodeId& node) const {
   return known && known->distant;
 }
 
+uint64_t GossipTopology::free_bytes(const NodeId& node) const {
+  const MemberView* known = gossip_.find(node);
+  return known ? known->meta.free_bytes : 0;
+}
+
 // A node that has just started announces nothing yet. The other one still knows.
 Duration GossipTopology::distance(const NodeId& a, const NodeId& b) const {
   auto announced_ms = [this](const NodeId& by, const NodeId& of) -> uint16_t {

@@ -22,6 +22,7 @@ class GossipTopology : public Topology {
   Duration distance(const NodeId& a, const NodeId& b) const final;
   bool has_distances_of(const NodeId& node) const final;
   bool has_distances() const final;
+  uint64_t free_bytes(const NodeId& node) const final;
 
  protected:
   GossipView gossip_;

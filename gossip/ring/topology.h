@@ -34,6 +34,8 @@ class Topology {
   virtual bool has_distances_of(const NodeId&) const { return has_distances(); }
   // False: all distances are 0.
   virtual bool has_distances() const { return false; }
+  // In the node's data directories, as last announced. 0: unknown.
+  virtual uint64_t free_bytes(const NodeId&) const { return 0; }
   // Zero, unless the node has just said that a disk of it is slow.
   virtual DiskWait disk_wait(const NodeId&) const { return {}; }
   // Until when requests go on beyond their deadlines, because a disk is slow and a majority is

@@ -226,7 +226,7 @@ Task<void> BlockDebts::settle_batch(PartitionId home, std::vector<BlockId> ids, 
 // is away, the others still get their copies.
 Task<void> BlockDebts::settle(BlockKey key, Round& round, bool announce) {
   (void)co_await read_place(segments_.index(), key);
-  if (!segments_.index().has(key)) {  // dropped, or set aside: nothing to give
+  if (!segments_.index().has_record(key)) {  // dropped, or set aside: nothing to give
     pay(key), ++round.paid;
     co_return;
   }

@@ -6,6 +6,7 @@
 #include "base/core/seeded_bug.h"
 #include "store/block/block_rows.h"
 #include "store/block/expiring_refusal.h"
+#include "store/meta/body_rows.h"
 #include "store/meta/refused.h"
 
 namespace covey {
@@ -193,7 +194,16 @@ uint64_t BlockIndex::bytes_of(PartitionId home) const {
   return it == home_bytes_.end() ? 0 : it->second;
 }
 
-bool BlockIndex::has(const BlockKey& key, uint32_t count) const {
+Result<std::optional<KvValue>> BlockIndex::find_row(const BlockKey& key) const {
+  if (key.id.index != 0) return std::optional<KvValue>();
+  return kv_.get(body_row_key(key.home, key.id.version));
+}
+
+bool BlockIndex::has(const BlockKey& key) const {
+  return has_record(key) || find_row(key).value_or(std::nullopt).has_value();
+}
+
+bool BlockIndex::has_record(const BlockKey& key, uint32_t count) const {
   if (count > 1) {
     const BlockKey end{key.home, {key.id.version, key.id.index + count}};
     const auto found = list_places(kv_, files_, index_key(key), index_key(end), count);

@@ -33,8 +33,13 @@ class BlockIndex {
   // The look-ups below block for a cold row. block_loads.h has what does not.
   Kv& kv() const { return kv_; }
 
-  // With `count`: also the following blocks of the version.
-  bool has(const BlockKey& key, uint32_t count = 1) const;
+  // Whether a segment has the block. With `count`: also the following blocks of the version.
+  bool has_record(const BlockKey& key, uint32_t count = 1) const;
+  // The block, if it is a small body that is still a row (store/meta/body_rows.h). Errors: as
+  // find().
+  Result<std::optional<KvValue>> find_row(const BlockKey& key) const;
+  // In either form. A row may not be durable yet.
+  bool has(const BlockKey& key) const;
   // nullopt: no such block here. Errors: kCorrupt, kIo.
   Result<std::optional<BlockPlace>> find(const BlockKey& key) const;
   struct Listed {

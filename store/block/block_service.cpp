@@ -17,6 +17,19 @@ namespace {
 constexpr Duration kRound = std::chrono::seconds(5);
 constexpr Duration kAnyCopyAfter = std::chrono::milliseconds(2000);  // of an available bucket
 
+// A node that hears of a copy here may drop its own, so bodies that are still rows must be durable.
+Task<Status> await_rows(const BlockIndex& index, PartitionId home,
+                        const std::vector<BlockId>& ids) {
+  KvVersion version = 0;
+  // A cold row has been folded, so it is durable.
+  (void)index.kv().is_loaded([&] {
+    for (const BlockId& id : ids)
+      if (const auto row = index.find_row({home, id}); row && *row)
+        version = std::max(version, (*row)->version);
+  });
+  return index.kv().durable(version);
+}
+
 }  // namespace
 
 BlockService::BlockService(Runtime runtime, Scope& scope, MemoryBudget& memory, Kv& kv,
@@ -92,9 +105,9 @@ Task<Status> BlockService::drop_local(PartitionId home, VersionId version, Refus
 
 Task<bool> BlockService::await_copy(BlockKey key, TimePoint deadline) {
   (void)co_await read_place(segments_.index(), key);
-  if (!segments_.index().has(key) && !scope_.stop_requested())
+  if (!segments_.index().has_record(key) && !scope_.stop_requested())
     co_await transfer_.arrivals().await(key, deadline);
-  co_return !scope_.stop_requested() && segments_.index().has(key);
+  co_return !scope_.stop_requested() && segments_.index().has_record(key);
 }
 
 Blocks::Usage BlockService::usage() const {
@@ -139,14 +152,16 @@ Task<Result<PeerMessage>> BlockService::serve(NodeId from, PeerMessage request) 
       reply.body = std::move(stored.bytes);
       co_return reply;
     }
-    case BlockMessageKind::kHas:
+    case BlockMessageKind::kHas: {
       co_await load_blocks(segments_.index(), message.home, message.ids);
       for (const BlockId& id : message.ids)
         reply.head += static_cast<char>(holding_of({message.home, id}));
       if (reply.head == "0" && message.id == message.ids[0]) {
         CO_TRY_STATUS(transfer_.arrivals().expect(key, from));
       }
+      CO_TRY_STATUS(co_await await_rows(segments_.index(), message.home, message.ids));
       co_return reply;
+    }
     case BlockMessageKind::kRefused:
       co_await kv_.load([&] {
         for (const BlockId& id : message.ids) (void)segments_.index().refused(id.version);
@@ -161,6 +176,7 @@ Task<Result<PeerMessage>> BlockService::serve(NodeId from, PeerMessage request) 
       if (message.epoch != topology_.layout()->epoch)
         co_return fail(ErrorCode::kStale, "this node has a different layout");
       CO_TRY(reply.head, co_await verify_copies(segments_, coverage_, message.home, message.ids));
+      CO_TRY_STATUS(co_await await_rows(segments_.index(), message.home, message.ids));
       co_return reply;
     }
     case BlockMessageKind::kFetch: {

@@ -51,6 +51,9 @@ class BlockService : public Blocks, public PeerHandler {
   Task<bool> lost(PartitionId home, std::vector<BlockId> ids, TimePoint deadline) override;
   uint32_t read_step(PartitionId home, BlockId id) const override;
   bool has_hard_disks() const override { return !segments_.options().hard_disk_dirs.empty(); }
+  size_t carried_bytes_max() const override {
+    return has_hard_disks() ? segments_.options().carried_bytes_max : 0;
+  }
   Task<void> prefetch(std::vector<BlockKey> blocks) override {
     return segments_.reader().prefetch(std::move(blocks));
   }

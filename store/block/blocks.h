@@ -1,4 +1,4 @@
-// Blocks: the bytes of objects above kInlineBytesMax, replicated over the replicas of a home
+// Blocks: the bytes of all but the smallest objects, replicated over the replicas of a home
 // partition. Each node keeps its copies as checksummed records in append-only segment files that
 // name their owner.
 #pragma once
@@ -110,6 +110,8 @@ class Blocks {
   // processor's cache from the check to the socket. Elsewhere: a whole block.
   virtual uint32_t read_step(PartitionId home, BlockId id) const = 0;
   virtual bool has_hard_disks() const { return false; }
+  // A body up to this size is stored sooner as an attachment than as a block.
+  virtual size_t carried_bytes_max() const { return 0; }
   // Asks this node's hard disks for those of the blocks that they hold, so that get() finds them in
   // the page cache. It does not wait for the data.
   virtual Task<void> prefetch(std::vector<BlockKey> /*blocks*/) { co_return; }

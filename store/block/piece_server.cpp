@@ -41,7 +41,7 @@ Task<Result<PeerMessage>> PieceServer::take(NodeId from, BlockMessage message, B
   PeerMessage reply;
   if (message.background && !assemblies_.contains(name)) {
     // The sender asked before it began, but may have waited long for its line since.
-    if (segments_.index().has(key))
+    if (segments_.index().has_record(key))
       co_return fail(ErrorCode::kConflict, "the block has already been received");
     CO_TRY_STATUS(arrivals_.expect(key, from));
   }

@@ -12,6 +12,7 @@
 #include "base/async/rng.h"
 #include "base/core/limits.h"
 #include "base/core/result.h"
+#include "store/meta/body_rows.h"
 
 namespace covey {
 
@@ -29,9 +30,10 @@ struct CacheOptions {
 };
 
 struct SegmentOptions {
-  std::vector<std::string> dirs;           // data directories; segments stand in DIR/segments
-  std::set<size_t> slow_dirs;              // by their numbers in `dirs`; never the first
-  std::set<size_t> hard_disk_dirs;         // likewise: those where a seek takes milliseconds
+  std::vector<std::string> dirs;    // data directories; segments stand in DIR/segments
+  std::set<size_t> slow_dirs;       // by their numbers in `dirs`; never the first
+  std::set<size_t> hard_disk_dirs;  // likewise: those where a seek takes milliseconds
+  size_t carried_bytes_max = kCarriedBytesMax;
   uint64_t segment_bytes = kSegmentBytes;  // a multiple of kDirectAlign
   size_t open_files_max = kOpenSegmentsMax;
   uint64_t boot = 0;  // counts this node's starts

@@ -32,16 +32,30 @@ Result<SegmentReader::Record> verified_record(const Blob& read, size_t offset,
 
 }  // namespace
 
+// Both look-ups are made in one turn, because a body may move at any time.
+Task<Result<SegmentReader::Copy>> SegmentReader::locate(BlockKey key) {
+  return index_.kv().read([this, key]() -> Result<Copy> {
+    TRY(const std::optional<BlockPlace> place, index_.find(key));
+    if (place) return Copy{place, {}};
+    TRY(std::optional<KvValue> row, index_.find_row(key));
+    if (!row) return fail(ErrorCode::kNotFound, "block not found on this node");
+    return Copy{std::nullopt, Blob::own(std::move(row->bytes))};
+  });
+}
+
 Task<Result<SegmentReader::Stored>> SegmentReader::get(BlockKey key, uint32_t offset, uint32_t size,
                                                        CheckedBy by) {
   for (int tries = 0;; ++tries) {
-    CO_TRY(std::optional<BlockPlace> place, co_await read_place(index_, key));
-    if (!place) co_return fail(ErrorCode::kNotFound, "block not found on this node");
-    if (offset + static_cast<uint64_t>(size) > place->payload_bytes)
+    CO_TRY(const Copy copy, co_await locate(key));
+    const std::optional<BlockPlace>& place = copy.place;
+    const auto block_bytes = place ? place->payload_bytes : static_cast<uint32_t>(copy.row.size());
+    if (size == kWholeBlock) size = block_bytes;
+    if (offset + static_cast<uint64_t>(size) > block_bytes)
       co_return fail(ErrorCode::kInvalid, "read beyond the end of the block");
+    if (!place) co_return Stored{copy.row.slice(offset, size), block_bytes};
     if (files_.contains(place->segment)) files_.at(place->segment).was_read = true;
     Result<Blob> bytes = co_await read_at(*place, offset, size, by);
-    if (bytes) co_return Stored{std::move(*bytes), place->payload_bytes};
+    if (bytes) co_return Stored{std::move(*bytes), block_bytes};
     co_await load_block(index_, key);
     CO_TRY_STATUS(unreadable(key, *place, tries, std::move(bytes).error()));
   }
@@ -179,8 +193,9 @@ Task<std::vector<Result<SegmentReader::Record>>> SegmentReader::read_neighbours(
 
 Task<Result<SegmentReader::Record>> SegmentReader::read_record(BlockKey key) {
   for (int tries = 0;; ++tries) {
-    CO_TRY(std::optional<BlockPlace> place, co_await read_place(index_, key));
-    if (!place) co_return fail(ErrorCode::kNotFound, "block not found on this node");
+    CO_TRY(const Copy copy, co_await locate(key));
+    const std::optional<BlockPlace>& place = copy.place;
+    if (!place) co_return Record(make_record(0, key.id, {}, key.home, copy.row.view()), copy.row);
     const Result<Blob> bytes =
         co_await read_uncached(place->segment, place->start, place->record_bytes());
     Result<Record> record =

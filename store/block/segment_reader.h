@@ -29,6 +29,7 @@ class SegmentReader {
     Blob bytes;
     uint32_t block_bytes = 0;  // of the whole block
   };
+  static constexpr uint32_t kWholeBlock = UINT32_MAX;  // as a size
   // As the functions of SegmentStore with these names.
   Task<Result<Stored>> get(BlockKey key, uint32_t offset, uint32_t size, CheckedBy by);
   Task<Result<RecordHead>> head_of(BlockKey key);
@@ -46,6 +47,12 @@ class SegmentReader {
   Task<std::vector<Result<Record>>> read_neighbours(std::span<const PlacedBlock> blocks);
 
  private:
+  struct Copy {
+    std::optional<BlockPlace> place;
+    Blob row;  // without a place: a small body that has not moved yet
+  };
+  // Errors: kNotFound, kCorrupt, kIo.
+  Task<Result<Copy>> locate(BlockKey key);
   bool seeks_slowly(uint64_t segment) const;
   Task<Result<Blob>> read_at(BlockPlace place, uint32_t offset, uint32_t size, CheckedBy by);
   Task<Result<Blob>> read_uncached(uint64_t segment, uint64_t start, uint64_t bytes);

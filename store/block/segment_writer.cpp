@@ -28,12 +28,12 @@ Task<Status> SegmentWriter::put(BlockKey key, BlockOwner owner, Blob payload, Wr
                                 std::vector<uint32_t> chunk_crcs) {
   CHECK(payload.size() <= kBlockBytesMax);
   if (failed_) co_return fail(ErrorCode::kIo, "the disk has failed");
-  co_await kv_.load([&] { (void)index_.refused(key.id.version), (void)index_.has(key); });
+  co_await kv_.load([&] { (void)index_.refused(key.id.version), (void)index_.has_record(key); });
   CO_TRY_STATUS(index_.may_be_stored(key.id.version));
   if (waiting_.size() >= kWaitingMax)
     co_return fail(ErrorCode::kOverloaded, "too many blocks are waiting to be written to disk");
   // Sent twice: it is on the disk already.
-  if (index_.has(key)) co_return kv_.write_deferred(std::move(batch));
+  if (index_.has_record(key)) co_return kv_.write_deferred(std::move(batch));
   Pending pending{key, std::move(owner), std::move(payload), std::move(batch), false, {}, {}};
   pending.chunk_crcs = std::move(chunk_crcs);
   co_return co_await append(pending);
@@ -130,7 +130,9 @@ Task<void> SegmentWriter::write_group(std::vector<Pending*> group) {
       co_return;
     }
     size_t bytes = 0;
-    for (size_t i = next; i < group.size(); ++i) bytes += group[i]->payload.size();
+    // Small bodies stay in the page cache, because reading them back costs a seek for each.
+    for (size_t i = next; i < group.size(); ++i)
+      if (group[i]->payload.size() > kInlineBytesMax) bytes += group[i]->payload.size();
     bool large = bytes >= options_.align_from_bytes;
     uint64_t begin = files_.at(active_.id()).end;
     if (large) begin = round_up(begin, kDirectAlign);

@@ -5,6 +5,7 @@
 #include "base/core/codec.h"
 #include "base/core/limits.h"
 #include "store/merged/hint_rows.h"
+#include "store/meta/body_rows.h"
 #include "store/meta/refused.h"
 #include "store/register/walk.h"
 
@@ -78,7 +79,6 @@ Task<bool> LocalRows::load(RegisterKey key, std::string row) {
       entry.row = one;
       if (!one.empty()) registers_.replica().look_up_replaced(key, entry);
     }
-    (void)attachments(key, encode_merged(here->row));
   });
 }
 
@@ -148,16 +148,28 @@ void LocalRows::drop_overtaken(const RegisterKey& key, const std::vector<Attachm
   }
 }
 
-Result<std::vector<Attachment>> LocalRows::attachments(const RegisterKey& key,
-                                                       std::string_view row) {
+Task<Result<std::optional<std::string>>> LocalRows::attachment(PartitionId partition,
+                                                               AttachmentName name) {
+  const std::string key = attachment_store_key(partition, name.owner, name.suffix);
+  CO_TRY(auto stored, co_await kv_.read([&] { return kv_.get(key); }));
+  if (stored) co_return std::optional(std::move(stored->bytes));
+  if (name.suffix != kInlineSuffix) co_return std::nullopt;
+  const Result<Blob> body = co_await registers_.replica().read_moved_body(partition, name.owner);
+  if (body) co_return std::optional(std::string(body->view()));
+  if (body.is(ErrorCode::kNotFound)) co_return std::nullopt;
+  co_return fail(ErrorCode::kUnavailable, "cannot read inline data: " + body.error().message);
+}
+
+Task<Result<std::vector<Attachment>>> LocalRows::attachments(RegisterKey key, std::string row) {
   std::vector<Attachment> found;
   const MergedTable* of = table(key.table);
-  if (!of) return found;
+  if (!of) co_return found;
   for (auto& [owner, suffix] : of->attachments(row)) {
-    TRY(auto stored, kv_.get(attachment_store_key(key.partition, owner, suffix)));
-    if (stored) found.push_back({owner, std::move(suffix), Blob::own(std::move(stored->bytes))});
+    AttachmentName name{owner, suffix};
+    CO_TRY(auto stored, co_await attachment(key.partition, std::move(name)));
+    if (stored) found.push_back({owner, std::move(suffix), Blob::own(std::move(*stored))});
   }
-  return found;
+  co_return found;
 }
 
 Status LocalRows::count_hints() {
@@ -261,9 +273,6 @@ void LocalRows::look_up(const MergedRequest& q) {
   bool cut = false;
   if (q.verb == MergedVerb::kRead) (void)known(q.key, replicas_of(topology_, q.key.partition));
   if (q.verb == MergedVerb::kRange) (void)rows_here(q.key, q.end, q.limit, cut);
-  if (q.verb != MergedVerb::kReadAttachment) return;
-  for (const Attachment& one : q.attachments)
-    (void)kv_.get(attachment_store_key(q.key.partition, one.owner, one.suffix));
 }
 
 Task<Result<MergedReply>> LocalRows::answer(MergedRequest q) {
@@ -307,8 +316,8 @@ Task<Result<MergedReply>> LocalRows::answer(MergedRequest q) {
         co_return fail(ErrorCode::kInvalid,
                        "invalid message from another node: missing attachment name");
       const Attachment& one = q.attachments[0];
-      CO_TRY(auto stored, kv_.get(attachment_store_key(q.key.partition, one.owner, one.suffix)));
-      if (stored) reply.text = std::move(stored->bytes);
+      AttachmentName name{one.owner, one.suffix};
+      CO_TRY(reply.text, co_await attachment(q.key.partition, std::move(name)));
       break;
     }
     case MergedVerb::kClose: {

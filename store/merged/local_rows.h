@@ -37,11 +37,11 @@ class LocalRows {
     bool stored = false;
   };
   Result<Known> known(const RegisterKey& key, const Replicas& at);
-  // Loads what known(), is_closed(), store() and attachments() look up for the key (Kv::load).
+  // Loads what known(), is_closed() and store() look up for the key (Kv::load).
   // `row`: an encoded row that is about to be joined, or empty.
   Task<bool> load(RegisterKey key, std::string row = {});
   // What is stored here of the attachments that the row names.
-  Result<std::vector<Attachment>> attachments(const RegisterKey& key, std::string_view row);
+  Task<Result<std::vector<Attachment>>> attachments(RegisterKey key, std::string row);
   // No node takes writes to the bucket any more.
   Result<bool> is_closed(const BucketId& bucket);
 
@@ -65,6 +65,8 @@ class LocalRows {
   Task<Result<MergedReply>> answer(MergedRequest request);
 
  private:
+  // nullopt: it is not here. Errors: kUnavailable (a moved body cannot be read), kCorrupt, kIo.
+  Task<Result<std::optional<std::string>>> attachment(PartitionId partition, AttachmentName name);
   void look_up(const MergedRequest& request);
   Status merge_here(const MergedRequest& request, WriteBatch& batch);
   void drop_unnamed(const RegisterKey& key, const MergedRow& before, const MergedRow& now,

@@ -80,11 +80,12 @@ Task<Status> RowDelivery::hand_over_one(std::string hint, RegisterKey key) {
   CO_TRY(Hint one, decode_hint(kept->bytes));
   Replicas at = replicas_of(topology_, key.partition);
   std::string row = encode_merged(one.row);
-  CO_TRY(std::vector<Attachment> attachments, local_.attachments(key, row));
+  CO_TRY(std::vector<Attachment> attachments, co_await local_.attachments(key, row));
   std::vector<NodeId> have;
   bool all = true;
   for (const NodeId& node : at.all) {
     if (node == self_) {
+      co_await local_.load(key, row);
       WriteBatch own;
       CO_TRY_STATUS(local_.store(key, at, one.row, 0, attachments, own));
       CO_TRY_STATUS(co_await kv_.write(std::move(own)));
@@ -153,7 +154,7 @@ Task<void> RowDelivery::pay_owed(NodeId node) {
       request.verb = MergedVerb::kMerge;
       request.key = key;
       request.row = encode_merged(here->row);
-      auto attachments = local_.attachments(key, request.row);
+      auto attachments = co_await local_.attachments(key, request.row);
       if (attachments) request.attachments = std::move(*attachments);
       auto sent = co_await calls_.call(node, std::move(request), runtime_.clock.after(kMergedCall));
       bool later = sent.is(ErrorCode::kTimeout) || sent.is(ErrorCode::kUnavailable) ||

@@ -71,7 +71,7 @@ Task<Status> MergedRows::spread(RegisterKey key, TimePoint deadline) {
   request.verb = MergedVerb::kMerge;
   request.key = key;
   request.row = encode_merged(here.row);
-  CO_TRY(request.attachments, local_.attachments(key, request.row));
+  CO_TRY(request.attachments, co_await local_.attachments(key, request.row));
   TimePoint until = std::min(deadline, runtime_.clock.after(kMergedCall));
   MergedAnswers answers = calls_.ask_all(at.others, request, until);
   co_await calls_.wait(answers, at, deadline);

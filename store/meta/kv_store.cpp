@@ -96,6 +96,7 @@ Task<Status> KvStore::open() {
     std::function<void(uint64_t, WriteBatch)> sink = [this](uint64_t sequence, WriteBatch batch) {
       if (SEEDED_BUG("changelog-replay-unlogged")) return rows_.apply(std::move(batch), 0);
       rows_.apply(patched_rows(*this, batch), 0);
+      bodies_.follow(batch);
       rows_.apply_journaled(std::move(batch), sequence);
     };
     CO_TRY_STATUS(co_await recovery.replay(i, std::move(sink)));
@@ -194,6 +195,8 @@ KvFull full_disk(Kv& kv) { return static_cast<KvStore&>(kv).full(); }
 
 ChangeLog& change_log_of(Kv& kv) { return static_cast<KvStore&>(kv).change_log(); }
 
+BodyArrivals& body_arrivals_of(Kv& kv) { return static_cast<KvStore&>(kv).body_arrivals(); }
+
 Task<Status> KvStore::write(WriteBatch batch) {
   if (batch.empty()) co_return Status();
   CO_TRY_STATUS(enqueue(std::move(batch), Sync::kNow));
@@ -228,6 +231,7 @@ Status KvStore::enqueue(WriteBatch batch, Sync sync) {
   const KvVersion version = rows_.visible() + 1;
   if (sync == Sync::kNow) awaited_ = version;
   queue_.add(batch, version);
+  bodies_.follow(batch);
   rows_.apply_journaled(std::move(batch), version);
   rows_.start_fold_if_due();
   return {};

@@ -13,6 +13,7 @@
 #include <string>
 
 #include "base/async/runtime.h"
+#include "store/meta/body_rows.h"
 #include "store/meta/cold_reads.h"
 #include "store/meta/durability.h"
 #include "store/meta/fold_target.h"
@@ -62,6 +63,7 @@ class KvStore : public Kv {
   KvJournalState journal_state() const override;
   Task<void> close() override;
   ChangeLog& change_log() { return log_; }
+  BodyArrivals& body_arrivals() { return bodies_; }
 
  private:
   Task<bool> run_loaded(std::function<void()> look_ups, TimePoint deadline) override {
@@ -86,6 +88,7 @@ class KvStore : public Kv {
   Durability durability_;
   JournalUpkeep upkeep_;
   ChangeLog log_;
+  BodyArrivals bodies_;
   UnfoldedRows rows_;
   RoomWatch room_;
   SmallStart small_;

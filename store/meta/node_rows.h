@@ -19,6 +19,7 @@ inline constexpr std::string_view kTrafficRow = "traffic";
 inline constexpr std::string_view kCheckpointRow = "checkpoint";  // store/block/saved_counts.h
 inline constexpr std::string_view kCursorsRows = "cursors/";      // then the partition
 inline constexpr std::string_view kDueRows = "due/";              // store/sync/due_time.h
+inline constexpr std::string_view kBodySweepRow = "body-sweep";   // store/sync/body_mover.h
 // Sorts behind all other rows, so that a fold writes it in the transaction with its position.
 inline constexpr std::string_view kChangeLogsRow = "~change-logs";
 

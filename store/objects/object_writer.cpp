@@ -50,9 +50,9 @@ Task<Result<ObjectInfo>> ObjectWriter::put(PutRequest request, BodySource& body,
   std::optional<NodeId> holder;
   if (const SiteShortcuts* shortcuts = rows_.of(at).shortcuts())
     holder = shortcuts->holder(at->space.partition(request.key));
-  CO_TRY(auto&& stored,
-         co_await bodies_.store(at, request.key, version, 0,
-                                sealed_by(encryption, request.client_key), body, deadline, holder));
+  CO_TRY(auto&& stored, co_await bodies_.store(at, request.key, version, 0,
+                                               sealed_by(encryption, request.client_key), body,
+                                               deadline, holder, true));
   const std::shared_ptr<PendingBlock> pending = std::move(stored.pending);
   if (declared < 0 && admission_.limited(at)) {
     CO_TRY(share, co_await admission_.admit(at, request.key, stored.size, deadline));

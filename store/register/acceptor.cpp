@@ -4,6 +4,7 @@
 
 #include "base/core/check.h"
 #include "base/core/seeded_bug.h"
+#include "store/meta/body_rows.h"
 #include "store/meta/refused.h"
 #include "store/register/walk.h"
 
@@ -347,6 +348,7 @@ Acceptor::Outcome Acceptor::read(const RegisterKey& key, Want want, const Fence&
       if (!body) return refusal(body.error());
       if (*body) out.reply.text = std::move((*body)->bytes);
       if (*body) out.after = std::max(out.after, (*body)->version);
+      if (!*body) out.moved_bodies.push_back(name->first);
     }
   }
   if (want != Want::kAll) return out;
@@ -357,6 +359,7 @@ Acceptor::Outcome Acceptor::read(const RegisterKey& key, Want want, const Fence&
   for (const AttachmentName& name : names) {
     auto value = kv_.get(attachment_store_key(key.partition, name.owner, name.suffix));
     if (!value) return refusal(value.error());
+    if (!*value && name.suffix == kInlineSuffix) out.moved_bodies.push_back(name.owner);
     if (!*value) continue;  // reclaimed, or written before the row and on other replicas
     out.after = std::max(out.after, (*value)->version);
     out.reply.attachments.push_back(
@@ -379,6 +382,7 @@ Acceptor::Outcome Acceptor::read_attachment(PartitionId id, const VersionId& own
   Outcome out;
   auto value = kv_.get(attachment_store_key(id, owner, suffix));
   if (!value) return refusal(value.error());
+  if (!*value && suffix == kInlineSuffix) out.moved_bodies.push_back(owner);
   if (!*value) return out;
   out.after = (*value)->version;
   out.reply.text = std::move((*value)->bytes);

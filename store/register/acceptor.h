@@ -53,6 +53,7 @@ class Acceptor {
     Reply reply;
     WriteBatch batch;
     KvVersion after = 0;
+    std::vector<VersionId> moved_bodies;  // the reply needs them, but they are not rows
   };
   // The answer has a text if the partition has stream rows here.
   Outcome prepare(PartitionId partition, const Ballot& ballot);

@@ -200,6 +200,13 @@ Task<Result<KeyState>> Learner::judge(LearnRequest request, ReplicasRef at, Repl
         continue;
       }
       KeyState state = state_of(*at, replies, heard, request.ballot);
+      // This quorum may include a replica that is still behind. Committing the row again would give
+      // its change row a new rank, and the event would be reported out of order.
+      const KeyState* known =
+          state.chosen ? nullptr
+                       : holdings_.learnt.find(register_store_key(request.key), request.ballot);
+      if (known && known->chosen && known->present && known->entry.rank == state.entry.rank)
+        state.chosen = true, state.companions.clear();
       if (!state.chosen && !belong(state.entry, state.companions))
         co_return fail(ErrorCode::kUnavailable, "the key was written concurrently");
       co_return state;

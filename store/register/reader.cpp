@@ -204,9 +204,11 @@ Task<Result<ReadResult>> KeyReader::result_of(Wanted wanted, Reply reply) {
   std::optional<std::pair<VersionId, std::string>> name;
   if (table) name = table->inline_attachment(*result.row);
   if (!name) co_return std::move(result);
-  CO_TRY(std::string value, co_await read_attachment(calls_, wanted.key.partition, name->first,
-                                                     name->second, wanted.deadline));
-  result.attachment = std::move(value);
+  Result<std::string> body = co_await read_attachment(calls_, wanted.key.partition, name->first,
+                                                      name->second, wanted.deadline);
+  // Whether it is lost is judged by whoever needs the bytes.
+  if (body.is(ErrorCode::kNotFound)) co_return std::move(result);
+  CO_TRY(result.attachment, std::move(body));
   co_return std::move(result);
 }
 

@@ -5,6 +5,7 @@
 
 #include "base/core/check.h"
 #include "base/core/seeded_bug.h"
+#include "store/meta/body_rows.h"
 #include "store/meta/patches.h"
 
 namespace covey {
@@ -32,6 +33,7 @@ Task<Reply> Replica::answer(const Request& request) {
   if (placement_.epoch() != epoch || (took_part && !placement_.of(request.key.partition)))
     co_return unavailable_here("the layout has changed");
   if (!reads) outcome = decide(request);
+  if (!outcome.moved_bodies.empty()) co_await add_moved_bodies(request, outcome);
   if (outcome.reply.answer == Answer::kYes) {
     if (request.verb() == Verb::kPrepare)
       holdings_.promised(request.key.partition, request.as<PrepareRequest>().ballot, clock_);
@@ -48,6 +50,22 @@ Task<Reply> Replica::answer(const Request& request) {
   if (!stored) co_return refusal(stored.error()).reply;
   bare.attachments.clear();
   co_return co_await finish(decide(bare));
+}
+
+Task<void> Replica::add_moved_bodies(const Request& request, Acceptor::Outcome& outcome) {
+  const Want want = request.verb() == Verb::kRead ? request.as<ReadRequest>().want : Want::kRow;
+  for (const VersionId& version : std::exchange(outcome.moved_bodies, {})) {
+    Result<Blob> body = co_await read_moved_body(request.key.partition, version);
+    if (body && want == Want::kAll) {
+      outcome.reply.attachments.push_back({version, std::string(kInlineSuffix), std::move(*body)});
+    } else if (body) {
+      outcome.reply.text = std::string(body->view());
+    } else if (!body.is(ErrorCode::kNotFound) && want != Want::kRowInline) {
+      // An unreadable body is not a missing one. A plain read keeps its row and asks elsewhere.
+      outcome.reply = unavailable_here("cannot read inline data: " + body.error().message);
+      co_return;
+    }
+  }
 }
 
 Task<Status> Replica::store_singly(PartitionId partition, std::vector<Attachment> attachments) {

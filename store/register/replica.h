@@ -60,6 +60,10 @@ class Replica {
   Task<bool> completes_quorum(PartitionId partition, BlockUnderWay block);
   // Whether the first block of a version is durable here by the deadline. Empty: it never is.
   std::function<Task<bool>(PartitionId, VersionId, TimePoint)> await_block;
+  // The inline body of a version, if it has become a block here. Errors: kNotFound, and those of
+  // the disk.
+  std::function<Task<Result<Blob>>(PartitionId, VersionId)> read_moved_body =
+      [](PartitionId, VersionId) -> Task<Result<Blob>> { co_return fail(ErrorCode::kNotFound); };
 
   // Hears of each row that this replica learns to be chosen, whoever wrote it.
   std::function<void(const RegisterKey&, const Rank&)> on_chosen = [](auto&, auto&) {};
@@ -102,6 +106,7 @@ class Replica {
  private:
   void look_up(const Request& request);
   Acceptor::Outcome outcome_of(const Request& request);
+  Task<void> add_moved_bodies(const Request& request, Acceptor::Outcome& outcome);
   Task<Reply> range(const RangeRequest& query);
   std::vector<Attachment> lacking(PartitionId partition, std::vector<Attachment> all);
   // kStale: this node has adopted another epoch, or is no replica.

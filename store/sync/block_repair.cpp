@@ -7,6 +7,8 @@
 #include "base/async/together.h"
 #include "base/async/work_budget.h"
 #include "base/core/log.h"
+#include "base/core/seeded_bug.h"
+#include "proto/protocol.h"
 #include "store/block/block_loads.h"
 #include "store/sync/partition_walk.h"
 #include "store/sync/referenced_blocks.h"
@@ -507,7 +509,7 @@ Task<Status> BlockRepair::check_all_rows(CatchUp& run, size_t silent) {
     CO_TRY_STATUS(still(run));
     WorkBudget budget(runtime_, Work::kBlocks, nullptr, kCheckLimits);
     CO_TRY(NamedBlocks::Some some, co_await names.read_next());
-    const bool is_large = some.blocks.size() >= kCheckedAtOnce;
+    const bool is_large = some.blocks.size() + some.bodies.size() >= kCheckedAtOnce;
     CO_TRY_STATUS(co_await check_named(run, std::move(some), silent));
     run.place->names.emplace(names);
     if (is_large) (void)co_await budget.rest();
@@ -517,6 +519,8 @@ Task<Status> BlockRepair::check_all_rows(CatchUp& run, size_t silent) {
 }
 
 Task<Status> BlockRepair::check_named(CatchUp& run, NamedBlocks::Some some, size_t silent) {
+  if (topology_.layout()->level >= kMovedBodiesLevel && !SEEDED_BUG("body-unchecked"))
+    some.blocks.insert(some.blocks.end(), some.bodies.begin(), some.bodies.end());
   std::vector<Wanted> wanted;
   for (size_t next = 0; next < some.blocks.size();) {
     const size_t first = next, before = wanted.size();
@@ -529,7 +533,8 @@ Task<Status> BlockRepair::check_named(CatchUp& run, NamedBlocks::Some some, size
       wanted.resize(before);
       // One seek finds a whole run of blocks.
       if (next - first > 1 && !blocks_.coverage().is_possible() &&
-          blocks_.segments().index().has({run.partition, id}, static_cast<uint32_t>(next - first)))
+          blocks_.segments().index().has_record({run.partition, id},
+                                                static_cast<uint32_t>(next - first)))
         return;
       for (size_t i = first; i < next; ++i)
         want(run.partition, {some.blocks[i].id, some.blocks[i].bytes}, wanted);

@@ -62,6 +62,9 @@ Status NamedBlocks::add_row(TableId table, std::string_view stored, Some& some) 
   if (!entry || entry->tombstone) return {};
   NamedData data;
   add_named(table, entry->row, data);
+  for (const NamedData::Object& object : data.objects)
+    if (object.inline_bytes > kRowBodyBytesMax)
+      some.bodies.push_back({{object.version, 0}, object.inline_bytes, entry->committed});
   if (some.of_objects) take_without_manifest(data, some);
   return add(data, some);
 }
@@ -84,8 +87,8 @@ Result<NamedBlocks::Some> NamedBlocks::at(const std::set<std::string>& places,
 }
 
 Task<Result<NamedBlocks::Some>> NamedBlocks::read_next() {
-  return kv_.read([this, table = table_, after = after_] {
-    table_ = table, after_ = after;
+  return kv_.read([this, at = at_] {
+    at_ = at;
     return next();
   });
 }
@@ -93,18 +96,18 @@ Task<Result<NamedBlocks::Some>> NamedBlocks::read_next() {
 Result<NamedBlocks::Some> NamedBlocks::next() {
   Some some;
   if (done()) return some;
-  const TableId table = kNamingTables[table_];
+  const TableId table = kNamingTables[at_.table];
   some.of_objects = traits_of(table).names == RowNames::kOfHead;
   std::string prefix = register_store_prefix(table, partition_);
-  auto rows = kv_.scan(after_.empty() ? prefix : after_ + '\0', prefix_end(prefix));
+  auto rows = kv_.scan(at_.after.empty() ? prefix : at_.after + '\0', prefix_end(prefix));
   for (size_t looked = 0;
        rows->valid() && looked < kNamingRowsAtOnce && some.blocks.size() < kBlocksAtOnce;
        ++looked, rows->next()) {
-    after_ = std::string(rows->key());
+    at_.after = std::string(rows->key());
     TRY_STATUS(add_row(table, rows->value(), some));
   }
   TRY_STATUS(rows->status());
-  if (!rows->valid()) ++table_, after_.clear();
+  if (!rows->valid()) ++at_.table, at_.after.clear();
   return some;
 }
 

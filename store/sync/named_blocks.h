@@ -19,14 +19,22 @@ namespace covey {
 
 class NamedBlocks {
  public:
+  struct Position {
+    size_t table = 0;   // in kNamingTables
+    std::string after;  // the last key looked at in that table
+  };
   NamedBlocks(Kv& kv, PartitionId partition) : kv_(kv), partition_(partition) {}
+  NamedBlocks(Kv& kv, PartitionId partition, Position from)
+      : kv_(kv), partition_(partition), at_(std::move(from)) {}
 
   struct Named {
     BlockId id;
-    uint64_t bytes = 0;  // at most
+    uint64_t bytes = 0;         // at most
+    bool is_committed = false;  // only of a body: its head is
   };
   struct Some {
     std::vector<Named> blocks;
+    std::vector<Named> bodies;  // inline ones that may have become blocks (body_mover.h)
     std::vector<VersionId> objects;
     // Something that may name any block cannot be read: a row does not decode, or a manifest is
     // not here.
@@ -40,7 +48,8 @@ class NamedBlocks {
   Task<Result<Some>> read_next();
   // As next(), of the rows at the first of these places (merkle.h). Sets `count` to their number.
   Result<Some> at(const std::set<std::string>& places, size_t& count) const;
-  bool done() const { return table_ == kNamingTables.size(); }
+  bool done() const { return at_.table == kNamingTables.size(); }
+  const Position& position() const { return at_; }
   // Adds what `data` names, and its objects' manifests. Errors: kIo.
   Status add(const NamedData& data, Some& some) const;
 
@@ -49,8 +58,7 @@ class NamedBlocks {
 
   Kv& kv_;
   PartitionId partition_;
-  size_t table_ = 0;
-  std::string after_;  // the last key looked at in that table
+  Position at_;
 };
 
 }  // namespace covey

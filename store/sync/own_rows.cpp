@@ -2,6 +2,10 @@
 
 #include <algorithm>
 
+#include "proto/protocol.h"
+#include "store/meta/body_rows.h"
+#include "store/objects/tables/named_data.h"
+
 namespace covey {
 
 Result<OwnRows::Page> OwnRows::page(PartitionId partition, const std::string& behind,
@@ -10,6 +14,7 @@ Result<OwnRows::Page> OwnRows::page(PartitionId partition, const std::string& be
   RangeCutter cutter;
   bool committed = true;
   Status looked_up;
+  const uint64_t limit = body_limit(partition, topology_.self());
   PartitionWalk walk(kv_, registers_.tables(), partition, behind);
   for (; walk.valid() && cutter.rows() < sizes.page_rows; walk.next()) {
     if (cutter.rows() % kRangeRowsMax == 0) page.committed.push_back(true);
@@ -17,7 +22,7 @@ Result<OwnRows::Page> OwnRows::page(PartitionId partition, const std::string& be
     cutter.add(walk.place(), walk.hash());
     if (!attachments || walk.tombstone() || is_fence(walk.place())) continue;
     // It goes on after an error, so that Kv::read hears of all cold rows at once.
-    const Result<bool> lacks = lacks_attachments(partition, walk.place(), walk.value());
+    const Result<bool> lacks = lacks_attachments(partition, walk.place(), walk.value(), limit);
     if (!lacks && looked_up) looked_up = tl::unexpected(lacks.error());
     if (lacks.value_or(false)) page.incomplete.emplace_back(walk.place());
   }
@@ -59,13 +64,14 @@ Result<SyncReply> OwnRows::list(const SyncRequest& request) const {
 Result<OwnRows::Marks> OwnRows::marks_at(PartitionId partition, const std::set<std::string>& places,
                                          bool attachments) const {
   Marks marks;
+  const uint64_t limit = body_limit(partition, topology_.self());
   const auto add = [&](const std::string& place) -> Status {
     TRY(const RegisterKey key, key_of(partition, place));
     const PartitionWalk row(kv_, registers_.tables(), key);
     if (!row.valid()) return row.status();
     marks.rows.push_back(row.mark());
     if (!attachments || row.tombstone() || is_fence(place)) return {};
-    TRY(const bool lacks, lacks_attachments(partition, place, row.value()));
+    TRY(const bool lacks, lacks_attachments(partition, place, row.value(), limit));
     if (lacks) marks.incomplete.push_back(place);
     return {};
   };
@@ -90,7 +96,14 @@ Result<SyncReply> OwnRows::changes(const SyncRequest& request) const {
   return reply;
 }
 
-std::vector<AttachmentName> OwnRows::needed(const RegisterKey& key, const Entry& entry) const {
+uint64_t OwnRows::body_limit(PartitionId partition, const NodeId& node) const {
+  const auto layout = topology_.layout();
+  if (layout->level < kMovedBodiesLevel) return UINT64_MAX;
+  return replica_sets(*layout, partition).keeps_blocks(node) ? kRowBodyBytesMax : kInlineBytesMax;
+}
+
+std::vector<AttachmentName> OwnRows::needed(const RegisterKey& key, const Entry& entry,
+                                            uint64_t body_bytes_max) const {
   std::vector<AttachmentName> names = entry.names;
   const RegisterTable* table = registers_.tables().find(key.table);
   if (entry.tombstone || !table) return names;
@@ -98,14 +111,24 @@ std::vector<AttachmentName> OwnRows::needed(const RegisterKey& key, const Entry&
     AttachmentName name{owner, std::move(suffix)};
     if (std::find(names.begin(), names.end(), name) == names.end()) names.push_back(name);
   }
+  const auto is_body = [](const AttachmentName& name) { return name.suffix == kInlineSuffix; };
+  if (body_bytes_max == UINT64_MAX || std::ranges::none_of(names, is_body)) return names;
+  NamedData data;
+  add_named(key.table, entry.row, data);
+  if (data.unclear || data.objects.empty()) return names;
+  // The body of another version is needed by that version's own row.
+  std::erase_if(names, [&](const AttachmentName& name) {
+    const auto object = std::ranges::find(data.objects, name.owner, &NamedData::Object::version);
+    return is_body(name) && (object == data.objects.end() || object->inline_bytes > body_bytes_max);
+  });
   return names;
 }
 
 Result<bool> OwnRows::lacks_attachments(PartitionId partition, std::string_view place,
-                                        std::string_view value) const {
+                                        std::string_view value, uint64_t body_bytes_max) const {
   TRY(Entry entry, decode_entry(value));
   TRY(RegisterKey key, key_of(partition, place));
-  for (const AttachmentName& name : needed(key, entry)) {
+  for (const AttachmentName& name : needed(key, entry, body_bytes_max)) {
     TRY(auto stored, kv_.get(attachment_store_key(partition, name.owner, name.suffix)));
     if (!stored) return true;
   }

@@ -7,6 +7,7 @@
 #include <string_view>
 #include <vector>
 
+#include "gossip/ring/topology.h"
 #include "store/register/service.h"
 #include "store/sync/partition_walk.h"
 #include "store/sync/sync_messages.h"
@@ -25,7 +26,8 @@ struct SyncSizes {
 class OwnRows {
  public:
   // Everything outlives it.
-  OwnRows(Kv& kv, RegisterService& registers) : kv_(kv), registers_(registers) {}
+  OwnRows(Kv& kv, RegisterService& registers, const Topology& topology)
+      : kv_(kv), registers_(registers), topology_(topology) {}
 
   SyncSizes sizes;
 
@@ -59,8 +61,12 @@ class OwnRows {
     return kv_.read(std::move(look_ups));
   }
 
-  // The attachments that a row needs.
-  std::vector<AttachmentName> needed(const RegisterKey& key, const Entry& entry) const;
+  // The attachments that a row needs, without the bodies of objects above `body_bytes_max`.
+  std::vector<AttachmentName> needed(const RegisterKey& key, const Entry& entry,
+                                     uint64_t body_bytes_max) const;
+  // The largest object whose body the node must get together with its row. On a data node, block
+  // repair sees to the others.
+  uint64_t body_limit(PartitionId partition, const NodeId& node) const;
 
   PartitionWalk walk(PartitionId partition, std::string_view behind) const {
     return PartitionWalk(kv_, registers_.tables(), partition, behind);
@@ -68,10 +74,11 @@ class OwnRows {
 
  private:
   Result<bool> lacks_attachments(PartitionId partition, std::string_view place,
-                                 std::string_view value) const;
+                                 std::string_view value, uint64_t body_bytes_max) const;
 
   Kv& kv_;
   RegisterService& registers_;
+  const Topology& topology_;
 };
 
 }  // namespace covey

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "base/core/log.h"
+#include "proto/protocol.h"
 #include "store/sync/changed_blocks.h"
 
 namespace covey {
@@ -405,7 +406,12 @@ Task<Status> Resync::work_on_rows(PartitionId partition, Pass& pass) {
   state.why.clear();
   state.follows_logs = what == Compare::kChanges && report->peers_with_log == report->peers_done;
   if (state.disturbed == pass.disturbed) state.behind = false;
-  if (report->rows_pulled > 0) state.blocks_due = true;
+  // A head may have come without its moved body, which no other node owes to this one.
+  const uint64_t changes = registers_.replica().changes(partition);
+  const bool may_lack_bodies = std::exchange(state.block_changes, changes) != changes &&
+                               !state.follows_logs &&
+                               topology_.layout()->level >= kMovedBodiesLevel;
+  if (report->rows_pulled > 0 || may_lack_bodies) state.blocks_due = true;
   pass.rows_done = true, pass.complete = report->complete();
   pass.collected = state.follows_logs;
   pass.rows_ended = runtime_.clock.now();

@@ -114,6 +114,7 @@ class Resync {
     TimePoint compared;                 // its end
     uint64_t size = 0;                  // at that time
     uint64_t changes = 0;               // of its rows until then
+    uint64_t block_changes = 0;         // likewise, when blocks_due was last considered
     int comparisons_owed = 0;           // at the usual pace, since the last change
   };
   Task<Status> look(Scope& scope);

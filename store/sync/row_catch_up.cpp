@@ -372,7 +372,8 @@ Task<Status> RowCatchUp::take(Session& session, std::vector<PulledRow> rows) {
 // replica has any more was reclaimed.
 Task<Status> RowCatchUp::complete_attachments(Session& session, PulledRow& row) {
   CO_TRY(RegisterKey key, key_of(session.partition, row.place));
-  for (const AttachmentName& name : own_.needed(key, row.entry)) {
+  const uint64_t limit = own_.body_limit(session.partition, peers_.self());
+  for (const AttachmentName& name : own_.needed(key, row.entry, limit)) {
     bool here = std::any_of(row.attachments.begin(), row.attachments.end(), [&](const auto& one) {
       return one.owner == name.owner && one.suffix == name.suffix;
     });

@@ -7,9 +7,9 @@ RowSync::RowSync(Runtime runtime, Kv& kv, RegisterService& registers, const Topo
     : topology_(topology),
       log_(change_log_of(kv)),
       peers_(runtime, topology, peers),
-      own_(kv, registers),
+      own_(kv, registers, topology),
       roots_(runtime.loop, registers, own_),
-      server_(kv, registers, topology, peers_, own_, roots_),
+      server_(runtime.loop, kv, registers, topology, peers_, own_, roots_),
       catch_up_(runtime.clock, kv, registers, peers_, own_, cursors_),
       settler_(runtime.clock, kv, registers, peers_, own_),
       tombstones_(runtime.loop, registers, peers_, own_) {}

@@ -2,7 +2,26 @@
 
 #include <algorithm>
 
+#include "base/async/together.h"
+#include "proto/protocol.h"
+#include "store/meta/body_rows.h"
+
 namespace covey {
+namespace {
+
+constexpr size_t kBodyReadsAtOnce = 8;
+
+Task<Status> add_moved_body(Replica& replica, PartitionId partition, VersionId version,
+                            PulledRow& row, size_t& reply_bytes) {
+  if (reply_bytes >= 2 * kSyncRowsBytes) co_return Status();
+  Result<Blob> body = co_await replica.read_moved_body(partition, version);
+  if (!body) co_return Status();
+  reply_bytes += body->size();
+  row.attachments.push_back({version, std::string(kInlineSuffix), std::move(*body)});
+  co_return Status();
+}
+
+}  // namespace
 
 Task<Result<PeerMessage>> SyncServer::serve(NodeId from, PeerMessage message) {
   CO_TRY(SyncRequest request, decode_sync_request(message.head));
@@ -43,6 +62,7 @@ Task<Result<SyncReply>> SyncServer::answer(NodeId from, SyncRequest request) {
     case SyncVerb::kList: co_return co_await kv_.read([&] { return own_.list(request); });
     case SyncVerb::kPull: {
       CO_TRY(SyncReply reply, co_await kv_.read([&] { return answer_pull(request); }));
+      co_await add_moved_bodies(from, request.partition, reply);
       rows_served_ += reply.rows.size();
       co_return reply;
     }
@@ -119,7 +139,7 @@ Result<SyncReply> SyncServer::answer_pull(const SyncRequest& request) {
     TRY(row.entry, decode_entry(stored->bytes));
     if (!row.entry.committed) continue;
     TRY(RegisterKey key, key_of(request.partition, place));
-    for (const AttachmentName& name : own_.needed(key, row.entry)) {
+    for (const AttachmentName& name : own_.needed(key, row.entry, UINT64_MAX)) {
       TRY(std::optional<KvValue> value,
           kv_.get(attachment_store_key(request.partition, name.owner, name.suffix)));
       if (!value || bytes >= 2 * kSyncRowsBytes) continue;
@@ -129,6 +149,31 @@ Result<SyncReply> SyncServer::answer_pull(const SyncRequest& request) {
     reply.rows.push_back(std::move(row));
   }
   return reply;
+}
+
+// A data node that is being filled gets them later as blocks, in the order of this node's disk.
+// Whatever cannot be read or does not fit is left out, and fetched separately.
+Task<void> SyncServer::add_moved_bodies(NodeId to, PartitionId partition, SyncReply& reply) {
+  const auto layout = topology_.layout();
+  const ReplicaSets sets = replica_sets(*layout, partition);
+  const bool keeps_blocks = sets.keeps_blocks(to);
+  if (layout->level < kMovedBodiesLevel || (keeps_blocks && !sets.keeps_blocks_now(to))) co_return;
+  const uint64_t limit = keeps_blocks ? UINT64_MAX : own_.body_limit(partition, to);
+  std::vector<std::pair<PulledRow*, VersionId>> moved;
+  size_t bytes = 0;
+  for (PulledRow& row : reply.rows) {
+    for (const Attachment& one : row.attachments) bytes += one.value.size();
+    const Result<RegisterKey> key = key_of(partition, row.place);
+    if (!key || is_fence(row.place)) continue;
+    for (const AttachmentName& name : own_.needed(*key, row.entry, limit))
+      if (name.suffix == kInlineSuffix &&
+          std::ranges::count(row.attachments, name.owner, &Attachment::owner) == 0)
+        moved.emplace_back(&row, name.owner);
+  }
+  auto add = [&](size_t i) {
+    return add_moved_body(registers_.replica(), partition, moved[i].second, *moved[i].first, bytes);
+  };
+  (void)co_await for_each_at_once(loop_, moved.size(), kBodyReadsAtOnce, add);
 }
 
 Result<SyncReply> SyncServer::answer_prove(const SyncRequest& request) const {

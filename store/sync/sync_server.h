@@ -15,9 +15,10 @@ namespace covey {
 class SyncServer final : public PeerHandler {
  public:
   // Everything outlives it.
-  SyncServer(Kv& kv, RegisterService& registers, const Topology& topology, const SyncPeers& peers,
-             const OwnRows& own, PartitionRoots& roots)
-      : kv_(kv),
+  SyncServer(Loop& loop, Kv& kv, RegisterService& registers, const Topology& topology,
+             const SyncPeers& peers, const OwnRows& own, PartitionRoots& roots)
+      : loop_(loop),
+        kv_(kv),
         registers_(registers),
         topology_(topology),
         peers_(peers),
@@ -35,8 +36,10 @@ class SyncServer final : public PeerHandler {
   Result<SyncReply> answer_compare(const SyncRequest& request) const;
   Result<SyncReply> answer_log(const NodeId& from, const SyncRequest& request);
   Result<SyncReply> answer_pull(const SyncRequest& request);
+  Task<void> add_moved_bodies(NodeId to, PartitionId partition, SyncReply& reply);
   Result<SyncReply> answer_prove(const SyncRequest& request) const;
 
+  Loop& loop_;
   Kv& kv_;
   RegisterService& registers_;
   const Topology& topology_;

@@ -544,6 +544,11 @@ Task<Result<PeerMessage>> ControlStore::serve(NodeId from, PeerMessage request) 
       if (message.epoch() != 0) {  // a new write, for which the reply counts as a copy
         CO_TRY_STATUS(check_fence(message));
       }
+      // The sender has erased tombstones that this node lacks. Its later ones must not arrive
+      // without them, or a deleted key would only lose the row that disables it.
+      if (message.floor_ms() > floor_ms_ && !SEEDED_BUG("control-pushed-above-floor")) {
+        CO_TRY_STATUS(co_await pull(from, kNoDeadline));
+      }
       // Only pull() sees all pages.
       message.set_floor_ms(std::min(message.floor_ms(), floor_ms_));
       CO_TRY_STATUS(co_await merge(std::move(message)));

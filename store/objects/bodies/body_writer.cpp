@@ -11,6 +11,7 @@
 #include "store/objects/buckets/step.h"
 #include "store/objects/encryption/object_encryption.h"
 #include "store/objects/tables/keys.h"
+#include "store/quorum/replicas.h"
 
 namespace covey {
 namespace {
@@ -27,6 +28,8 @@ constexpr size_t kReadingBytes = 256 * kKiB;  // buffers of the socket beside th
 // LMDB gives a large value whole pages. Its header and the row's checksum take 20 bytes of the
 // first one, so a body of 4 KiB would take two.
 constexpr size_t kValueBytesOfPage = 4 * kKiB - 20;
+constexpr uint64_t kCarriedBytesPerSecond = 4 * kMiB, kCarryFreeBytesMin = kGiB;
+constexpr Duration kCarryBurst = std::chrono::seconds(1);
 
 // Blocks of one body on their way to the replicas.
 struct Flow {
@@ -214,10 +217,30 @@ std::vector<Attachment> name_body(StoredBody stored, const VersionId& version,
   return attachments;
 }
 
+// A body that travels with its row saves two of three flushes, but is written three times and
+// passes through the holder. That pays only on hard disks, at one site, and while PUTs are too few
+// to share their flushes. An arbiter would keep it for good.
+bool BodyWriter::carries(PartitionId home, size_t bytes) {
+  const TimePoint now = runtime_.clock.now();
+  const auto layout = topology_.layout();
+  if (bytes > blocks_.carried_bytes_max() || carried_until_ > now + kCarryBurst ||
+      layout->level < kMovedBodiesLevel || blocks_.is_paced(home) || has_distant_member(topology_))
+    return false;
+  // A replica that cannot move the body would fill its metadata disk instead.
+  const auto is_full = [this](const NodeId& node) {
+    return topology_.free_bytes(node) < kCarryFreeBytesMin;
+  };
+  const ReplicaSets sets = replica_sets(*layout, home);
+  if (sets.has_arbiter() || std::ranges::any_of(sets.all(), is_full)) return false;
+  carried_until_ = std::max(carried_until_, now) +
+                   kCarryBurst * static_cast<int64_t>(bytes) / int64_t{kCarriedBytesPerSecond};
+  return true;
+}
+
 Task<Result<StoredBody>> BodyWriter::store(const OpenBucket& at, std::string key, VersionId version,
                                            uint32_t part, std::optional<SealedBy> by,
                                            BodySource& body, TimePoint deadline,
-                                           std::optional<NodeId> holder) {
+                                           std::optional<NodeId> holder, bool may_carry) {
   StoredBody stored;
   BodyToSeal seal;
   std::optional<BodyCipher> cipher;
@@ -234,7 +257,8 @@ Task<Result<StoredBody>> BodyWriter::store(const OpenBucket& at, std::string key
     body.limit_read_ahead(blocks_.is_paced(at->space.partition(key)));
   CO_TRY(ReadBlock first,
          co_await next_block(runtime_, memory_, body, block_bytes, 0, by.has_value()));
-  if (first.bytes.size() <= kInlineBytesMax) {
+  const PartitionId home = at->space.partition(key);
+  if (first.bytes.size() <= kInlineBytesMax || (may_carry && carries(home, first.bytes.size()))) {
     CO_TRY(Blob end, co_await body.next(1));
     CHECK(end.empty());
     CO_TRY(stored.digests, co_await body.finish());
@@ -242,7 +266,11 @@ Task<Result<StoredBody>> BodyWriter::store(const OpenBucket& at, std::string key
     co_await next_stage();
     Blob kept = co_await sealed(runtime_.cpu, cipher, std::move(first.bytes), 0);
     stored.inline_body = std::string(kept.view());
-    stored.may_have_tail = topology_.layout()->level >= kInlineTailLevel;
+    const auto layout = topology_.layout();
+    const bool stays_in_lmdb =
+        layout->level < kMovedBodiesLevel || replica_sets(*layout, home).has_arbiter();
+    stored.may_have_tail =
+        stays_in_lmdb && stored.size <= kInlineBytesMax && layout->level >= kInlineTailLevel;
     if (by) {
       seal.cipher.set_size(stored.size);
       stored.cipher = std::move(seal.cipher);
@@ -250,7 +278,6 @@ Task<Result<StoredBody>> BodyWriter::store(const OpenBucket& at, std::string key
     }
     co_return stored;
   }
-  PartitionId home = at->space.partition(key);
   BlockOwner owner{at->id, std::move(key), part};
   if (holder && first.bytes.size() <= kPendingBlockBytesMax && !scope_.stop_requested()) {
     stored.size = first.bytes.size();

@@ -56,18 +56,23 @@ class BodyWriter {
 
   // `part`: its number in an upload; 0: it is a whole object. `by` seals the body's key; nullopt:
   // it is stored as it is. With a `holder` (SiteShortcuts::holder), a small body may be
-  // left pending. `version` is never used again after an error, since its blocks are dropped.
+  // left pending. With `may_carry`, one of up to 64 KiB may be inline. `version` is never used
+  // again after an error, since its blocks are dropped.
   Task<Result<StoredBody>> store(const OpenBucket& at, std::string key, VersionId version,
                                  uint32_t part, std::optional<SealedBy> by, BodySource& body,
-                                 TimePoint deadline, std::optional<NodeId> holder = std::nullopt);
+                                 TimePoint deadline, std::optional<NodeId> holder = std::nullopt,
+                                 bool may_carry = false);
 
  private:
+  bool carries(PartitionId home, size_t bytes);
+
   Runtime runtime_;
   Scope& scope_;
   MemoryBudget& memory_;
   Blocks& blocks_;
   ObjectEncryption& encryption_;
   const Topology& topology_;
+  TimePoint carried_until_;  // when the bodies that were carried have used up their time
 };
 
 }  // namespace covey

@@ -13,6 +13,7 @@ namespace covey {
 
 // Whether the object still stands, when a piece of its body is missing.
 static constexpr Duration kLookAgainWithin = std::chrono::seconds(4);
+static constexpr Duration kInlineMemoryWait = std::chrono::seconds(20);
 
 ObjectData::Source ObjectData::source_of(const HeadAt& head) {
   return {head.at, head.key, head.asked_version, head.row.version(), head.epoch};
@@ -59,10 +60,19 @@ class ObjectData::SourceReader : public BodyReader {
 };
 
 Task<Status> ObjectData::load_inline_body(HeadAt& head, TimePoint deadline) {
+  const uint64_t size = head.row.has_cipher() ? sealed_bytes(head.row.size()) : head.row.size();
   if (!head.inline_body) {  // the replica that answered has the head but not yet the body
     auto version = VersionId::from_bytes(head.row.version()).value_or(VersionId{});
     auto read = co_await rows_.of(head.at).read_attachment(
         head.partition, version, std::string(kInlineSuffix), step(runtime_.clock, deadline));
+    // As with any block, a quorum may lack a moved body that another replica has.
+    if (read.is(ErrorCode::kNotFound) && head.row.size() > kRowBodyBytesMax) {
+      const auto stored = static_cast<uint32_t>(size - head.row.inline_tail().size());
+      const Result<Blob> block = co_await blocks_.get(head.partition, {version, 0}, 0, stored,
+                                                      step(runtime_.clock, deadline));
+      read = block ? Result<std::string>(std::string(block->view()))
+                   : tl::unexpected<Error>(block.error());
+    }
     if (!read) {
       Error why = co_await why_missing(source_of(head), std::move(read).error(),
                                        step(runtime_.clock, deadline));
@@ -70,7 +80,6 @@ Task<Status> ObjectData::load_inline_body(HeadAt& head, TimePoint deadline) {
     }
     head.inline_body = std::move(*read);
   }
-  const uint64_t size = head.row.has_cipher() ? sealed_bytes(head.row.size()) : head.row.size();
   if (head.inline_body->size() < size) head.inline_body->append(head.row.inline_tail());
   if (head.inline_body->size() != size)
     co_return fail(ErrorCode::kCorrupt, "inline object data has the wrong size");
@@ -86,6 +95,15 @@ Task<Result<std::unique_ptr<BodyReader>>> ObjectData::take_body(HeadAt& head, ui
                                                                 uint64_t length) {
   if (head.row.far()) co_return co_await open_far(std::move(head), first, length);
   if (head.row.inline_body()) {
+    std::optional<MemoryLease> lease;
+    if (head.row.size() > kInlineBytesMax) {
+      lease = memory_.reads.try_acquire(head.row.size());
+      if (!lease) {
+        head.inline_body.reset();  // a request that waits holds no memory
+        CO_TRY(lease, co_await memory_.reads.acquire(head.row.size(),
+                                                     runtime_.clock.after(kInlineMemoryWait)));
+      }
+    }
     CO_TRY_STATUS(co_await load_inline_body(head, runtime_.clock.after(kLookAgainWithin)));
     Blob body = Blob::own(std::move(*head.inline_body));
     if (head.row.has_cipher()) {
@@ -94,6 +112,7 @@ Task<Result<std::unique_ptr<BodyReader>>> ObjectData::take_body(HeadAt& head, ui
                                              runtime_.clock.after(kLookAgainWithin)));
       CO_TRY(body, BodyCipher(key.cipher, key.key).open(body.view(), 0));
     }
+    if (lease) body = leased(std::move(body), std::move(*lease));
     co_return memory_body_reader(body.slice(first, length));
   }
   Source source = source_of(head);

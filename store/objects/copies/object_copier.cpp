@@ -256,7 +256,12 @@ Task<Result<PartInfo>> ObjectCopier::copy_part(CopyPartRequest request, TimePoin
       CO_TRY(QuotaShare fits,
              co_await admission_.admit(upload.at, request.to.key, length, deadline));
     }
-    if (upload.at->space.available || source.row.far() || !may_share(from, encryption)) {
+    // A part's row has no room for such a body, which a restore may have put into a manifest.
+    const bool is_large_inline = source.row.extents().empty() &&
+                                 source.row.size() > kInlineBytesMax &&
+                                 source.row.size() <= kCarriedBytesMax;
+    if (upload.at->space.available || source.row.far() || is_large_inline ||
+        !may_share(from, encryption)) {
       VersionId version = runtime_.rng.id<VersionId>();
       CO_TRY(std::unique_ptr<BodySource> body,
              co_await sources_.body(source, first, length, algorithm));

@@ -9,6 +9,7 @@
 #include "base/core/human.h"
 #include "base/core/log.h"
 #include "base/core/seeded_bug.h"
+#include "proto/protocol.h"
 #include "store/objects/bodies/manifest.h"
 #include "store/objects/tables/find_version.h"
 #include "store/objects/tables/garbage_keys.h"
@@ -32,8 +33,9 @@ bool needs_manifest(const rows::GarbageRow& garbage) {
 // A plain PUT is never proposed again once it was committed. Other requests may write the head of a
 // multipart, imported or replicated version, and a head that was not committed may be retried.
 RefusalTerm refusal_term(const rows::GarbageRow& garbage, const rows::HeadRow& head) {
-  const bool is_plain = head.parts() == 0 && head.id().empty() && head.extents_size() == 1 &&
-                        head.extents(0).version() == head.version();
+  const bool has_own_body = head.inline_body() || (head.extents_size() == 1 &&
+                                                   head.extents(0).version() == head.version());
+  const bool is_plain = head.parts() == 0 && head.id().empty() && has_own_body;
   const bool is_committed = garbage.committed() || SEEDED_BUG("refusal-of-uncommitted");
   return is_plain && is_committed ? RefusalTerm::kExpiring : RefusalTerm::kPermanent;
 }
@@ -152,6 +154,11 @@ Task<Status> Reclaimer::settle(Garbage garbage) {
           for (const auto& part : *parts) {
             for (const auto& extent : part.extents()) extents.push_back(extent);
           }
+        }
+        if (head.inline_body() && head.size() > kRowBodyBytesMax &&
+            topology_.layout()->level >= kMovedBodiesLevel) {
+          rows::Extent& moved = extents.emplace_back();
+          moved.set_version(version), moved.set_home(garbage.row.partition());
         }
       }
     }

@@ -6,6 +6,7 @@
 #include <string_view>
 
 #include "base/core/ids.h"
+#include "store/meta/body_rows.h"
 #include "store/meta/table_traits.h"
 #include "store/objects/model/bucket_state.h"
 #include "store/register/registers.h"
@@ -50,7 +51,6 @@ RegisterKey bucket_key(std::string_view name, uint32_t partitions);
 // partition of the owner's head.
 RegisterKey block_ref_key(PartitionId partition, const VersionId& owner, const VersionId& holder);
 
-inline constexpr std::string_view kInlineSuffix = "b";
 std::string manifest_suffix(uint32_t chunk);
 // The suffix of the head's manifest chunk with this index.
 std::string manifest_suffix(const rows::HeadRow& head, uint32_t index);

@@ -19,6 +19,7 @@ struct NamedData {
     VersionId version;
     // Of its manifest. 0: it has none, or it may be gone already.
     size_t chunks = 0;
+    uint64_t inline_bytes = 0;  // the object's size if its body is inline
   };
   std::vector<rows::Extent> extents;
   std::vector<Object> objects;

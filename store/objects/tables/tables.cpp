@@ -142,7 +142,7 @@ namespace {
 // else is looked at, so its head is not decoded.
 struct HeadFields {
   std::string_view version, replaced;
-  uint64_t order = 0;
+  uint64_t order = 0, size = 0;
   bool inline_body = false;
   bool has_blocks = false;  // extents, or a manifest
   bool has_owed = false;
@@ -158,6 +158,7 @@ std::optional<HeadFields> read_fields(std::string_view row) {
     switch (tag >> 3) {
       case Head::kVersionFieldNumber: fields.version = r.bytes(); continue;
       case Head::kReplacedFieldNumber: fields.replaced = r.bytes(); continue;
+      case Head::kSizeFieldNumber: fields.size = r.varint(); continue;
       case Head::kOrderFieldNumber: fields.order = r.varint(); continue;
       case Head::kInlineBodyFieldNumber: fields.inline_body = r.varint() != 0; continue;
       case Head::kExtentsFieldNumber:
@@ -174,7 +175,10 @@ std::optional<HeadFields> read_fields(std::string_view row) {
 
 std::vector<VersionId> HeadTable::brings(std::string_view row) const {
   const auto fields = read_fields(row);
-  if (!fields || !fields->has_blocks) return {};
+  if (!fields) return {};
+  if (fields->inline_body && fields->size > kRowBodyBytesMax)
+    return {VersionId::from_bytes(fields->version).value_or(VersionId{})};
+  if (!fields->has_blocks) return {};
   auto head = parse<rows::HeadRow>(row, "object metadata");
   return head ? brought_by(*head) : std::vector<VersionId>();
 }

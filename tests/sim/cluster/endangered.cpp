@@ -91,6 +91,8 @@ class Look {
         complain(fmt::format("n{} gave up the data of an object that stands", node->number));
     }
     if (head.inline_body()) look_for_attachment(*version, std::string(kInlineSuffix));
+    if (head.inline_body() && head.size() > kRowBodyBytesMax)
+      blocks_.insert({partition_, {*version, 0}});
     for (int i = 0; i < head.chunk_offset_size(); ++i) {
       std::string suffix = manifest_suffix(head, static_cast<uint32_t>(i));
       look_for_attachment(*version, suffix);
@@ -105,7 +107,8 @@ class Look {
 
   void look_for_attachment(const VersionId& version, const std::string& suffix) {
     const std::string key = attachment_store_key(partition_, version, suffix);
-    size_t have = count([&key](Incarnation& at) {
+    size_t have = count([&](Incarnation& at) {
+      if (suffix == kInlineSuffix && has_block(at, {partition_, {version, 0}})) return true;
       auto stored = at.kv().get(key);
       return !stored || stored->has_value();  // what is damaged is another story
     });
@@ -187,7 +190,10 @@ std::shared_ptr<const LayoutState> newest_layout(World& world) {
 // The index is believed only where the node cannot know better: about damage that no read has met,
 // and in the seconds after a folder left.
 bool can_read(World& world, SimNode& node, const BlockKey& key) {
-  const auto place = node.now()->storage().blocks().service().segments().index().find(key);
+  const BlockIndex& index = node.now()->storage().blocks().service().segments().index();
+  const auto row = index.find_row(key);
+  if (!row || *row) return true;  // damaged metadata is checked elsewhere
+  const auto place = index.find(key);
   if (!place || !*place) return false;
   const Knobs& knobs = world.knobs;
   if (knobs.has(Fault::kBitFlip) || knobs.has(Fault::kMisdirect) || knobs.has(Fault::kCutFile) ||

@@ -92,7 +92,11 @@ class Placement {
     if (!version) return complain(node, "a head has no version");
     const StorageProfile profile =
         node.now()->storage().erasure().classes().profile_of(head.storage_class());
-    if (head.inline_body()) look_for(node, VersionId{*version}, std::string(kInlineSuffix));
+    const bool is_moved = node.now()->storage().blocks().service().segments().index().has_record(
+        {partition_, {*version, 0}});
+    const bool is_needed = keeps_blocks(node, partition_) || head.size() <= kInlineBytesMax;
+    if (head.inline_body() && is_needed && !is_moved)
+      look_for(node, VersionId{*version}, std::string(kInlineSuffix));
     for (int i = 0; i < head.chunk_offset_size(); ++i) {
       std::string suffix = manifest_suffix(head, static_cast<uint32_t>(i));
       rows::ManifestChunk chunk;

@@ -179,6 +179,8 @@ Task<Status> Incarnation::open_cluster() {
   tuning.segment_bytes = kSimSegmentBytes;
   tuning.open_segments_max = 2;  // so that reads have to open files
   if (node_.id.bytes[0] % 2 == 0) tuning.hard_disk_dirs = {0};
+  // A batch may take a quarter of a journal file, and may hold the bodies of two versions.
+  tuning.carried_bytes_max = std::min<size_t>(24 * kKiB, node_.journal_file_bytes / 10);
   tuning.align_from_bytes = kSimAlignFromBytes;
   tuning.reclaim_pause = node_.reclaim_pause;
   tuning.resync.every = node_.resync_every;
@@ -186,6 +188,7 @@ Task<Status> Incarnation::open_cluster() {
   tuning.audit_pause = node_.audit_pause;
   tuning.sync_sizes = node_.sync_sizes;
   tuning.resync.work = node_.sync_turn.value_or(tuning.resync.work);
+  tuning.body_pause = std::chrono::milliseconds(node_.id.bytes[0] % 3 == 0 ? 5000 : 100);
   tuning.erasure_pause = node_.erasure_pause;
   tuning.evict_below_percent = node_.evict_below_percent;
   tuning.sample_rng = &node_.sample_rng;

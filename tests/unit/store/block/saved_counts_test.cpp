@@ -147,5 +147,5 @@ TEST_CASE("segments: a position does not pass the records whose rows are still d
   t.node.cut_power();
   REQUIRE(t.node.start());
   EXPECT(t.node.recovered.size() < kTogether / 2);
-  EXPECT(t.node.store->index().has(BlockNode::at(block(2, 0)), kTogether));
+  EXPECT(t.node.store->index().has_record(BlockNode::at(block(2, 0)), kTogether));
 }
