@@ -9,6 +9,8 @@
 #include "base/core/seeded_bug.h"
 #include "proto/protocol.h"
 #include "store/block/block_loads.h"
+#include "store/crypt/body_cipher.h"
+#include "store/meta/body_rows.h"
 #include "store/quorum/replicas.h"
 
 namespace covey {
@@ -21,6 +23,21 @@ constexpr size_t kSampledPerBatch = 4;
 constexpr Duration kArbiterLookEvery = std::chrono::seconds(5);
 // Of one partition in one pass. It ends a pass soon enough for a node that stops.
 constexpr Duration kArbiterStep = std::chrono::seconds(10);
+
+// A data node that has become an arbiter keeps the small bodies that it had moved.
+Task<Result<WriteBatch>> as_rows(SegmentStore& segments, PartitionId home,
+                                 std::vector<BlockIndex::Listed> blocks) {
+  WriteBatch batch;
+  for (const BlockIndex::Listed& one : blocks) {
+    if (one.id.index != 0 || one.bytes > kInlineBytesMax + kCipherTagBytes) continue;
+    const auto record = co_await segments.read_record({home, one.id});
+    if (record.is(ErrorCode::kNotFound)) continue;
+    if (!record) co_return tl::unexpected<Error>(record.error());
+    if (record->first.owner.bucket.is_zero())
+      batch.put(body_row_key(home, one.id.version), std::string(record->second.view()));
+  }
+  co_return batch;
+}
 
 }  // namespace
 
@@ -154,11 +171,15 @@ Task<Status> HandOver::purge(PartitionId partition, TimePoint deadline) {
       all = std::move(given);
       replicas.erase(replicas.begin() + static_cast<ptrdiff_t>(i));  // not in this pass again
     }
+    WriteBatch bodies;
+    if (all && at.self_in) {
+      CO_TRY(bodies, co_await as_rows(blocks_.segments(), partition, found));
+    }
     if (topology_.layout()->epoch != at.epoch)
       co_return fail(ErrorCode::kStale,
                      "the layout has changed; the partition must be checked again");
     if (!all) continue;
-    CO_TRY_STATUS(co_await blocks_.segments().forget(std::move(keys)));
+    CO_TRY_STATUS(co_await blocks_.segments().forget(std::move(keys), std::move(bodies)));
   }
   if (all && !at.self_in) all = co_await check_missing(partition, at, deadline);
   co_return all;

@@ -102,12 +102,16 @@ void a_power_cut_during_the_move_loses_nothing(SmallObjects& c) {
           c.nodes[node]->crash(SimNode::Crash::kPower);
       return std::ranges::none_of(c.nodes, [](const auto& node) { return node->serving(); });
     };
-    EXPECT(c.loop.run_until(cut_those_that_moved, 1min));
+    // A node that has not learned of the commit by then keeps its row.
+    (void)c.loop.run_until(cut_those_that_moved, 15s);
+    for (auto& node : c.nodes)
+      if (node->serving()) node->crash(SimNode::Crash::kPower);
     for (auto& node : c.nodes) node->start();
     EXPECT(c.loop.run_until([&] { return c.is_caught_up(); }, ThreeNodes::kWithin));
     c.loop.run_for(20s);
   }
-  EXPECT(c.has_moved(20) && c.reads_all(0, 20));
+  EXPECT(c.loop.run_until([&] { return c.has_moved(20); }, 30min));
+  EXPECT(c.reads_all(0, 20));
 }
 
 void an_upgrade_converts_old_bodies(SmallObjects& c) {
