@@ -112,11 +112,10 @@ Task<Result<PeerMessage>> PieceServer::give(NodeId to, BlockMessage message) {
   if (message.background) co_await lines_.wait_for_limit(to, LineWay::kOut, message.size);
   const TimePoint began = clock_.now();
   const BlockKey key{message.home, message.id};
-  CO_TRY(const std::optional<BlockPlace> place, co_await read_place(segments_.index(), key));
-  if (!place) co_return fail(ErrorCode::kNotFound, "block not found on this node");
+  CO_TRY(const SegmentReader::Copy copy, co_await segments_.reader().locate(key));
   PieceAnswer answer;
   PeerMessage reply;
-  answer.block_bytes = place->payload_bytes;
+  answer.block_bytes = copy.bytes();
   if (message.offset < answer.block_bytes) {
     const uint32_t size = std::min(message.size, answer.block_bytes - message.offset);
     CO_TRY(SegmentReader::Stored stored, co_await segments_.get(key, message.offset, size));

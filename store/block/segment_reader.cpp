@@ -48,7 +48,7 @@ Task<Result<SegmentReader::Stored>> SegmentReader::get(BlockKey key, uint32_t of
   for (int tries = 0;; ++tries) {
     CO_TRY(const Copy copy, co_await locate(key));
     const std::optional<BlockPlace>& place = copy.place;
-    const auto block_bytes = place ? place->payload_bytes : static_cast<uint32_t>(copy.row.size());
+    const uint32_t block_bytes = copy.bytes();
     if (size == kWholeBlock) size = block_bytes;
     if (offset + static_cast<uint64_t>(size) > block_bytes)
       co_return fail(ErrorCode::kInvalid, "read beyond the end of the block");

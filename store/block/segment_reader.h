@@ -46,13 +46,17 @@ class SegmentReader {
   // outlives the task.
   Task<std::vector<Result<Record>>> read_neighbours(std::span<const PlacedBlock> blocks);
 
- private:
   struct Copy {
     std::optional<BlockPlace> place;
     Blob row;  // without a place: a small body that has not moved yet
+    uint32_t bytes() const {
+      return place ? place->payload_bytes : static_cast<uint32_t>(row.size());
+    }
   };
   // Errors: kNotFound, kCorrupt, kIo.
   Task<Result<Copy>> locate(BlockKey key);
+
+ private:
   bool seeks_slowly(uint64_t segment) const;
   Task<Result<Blob>> read_at(BlockPlace place, uint32_t offset, uint32_t size, CheckedBy by);
   Task<Result<Blob>> read_uncached(uint64_t segment, uint64_t start, uint64_t bytes);
