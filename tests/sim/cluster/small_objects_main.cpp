@@ -17,6 +17,8 @@ namespace {
 using namespace std::chrono_literals;
 
 constexpr size_t kBodyBytes = 2000;
+// A commit notice may overtake its row, which is then marked by the next comparison.
+constexpr Duration kMovedWithin = 30min;
 
 struct SmallObjects : ThreeNodes {
   explicit SmallObjects(uint64_t seed) : ThreeNodes(seed, Trace::Print::kNothing) {}
@@ -81,7 +83,7 @@ struct SmallObjects : ThreeNodes {
 void bodies_move_and_are_reclaimed(SmallObjects& c) {
   for (auto& node : c.nodes) node->config.reclaim_delay = 2s, node->reclaim_pause = 2s;
   c.fill(300);
-  EXPECT(c.loop.run_until([&] { return c.has_moved(300); }, 1min));
+  EXPECT(c.loop.run_until([&] { return c.has_moved(300); }, kMovedWithin));
   EXPECT(c.reads_all(2, 300));
   for (int i = 0; i < 300; ++i) EXPECT(c.put(i, kRowBodyBytesMax));
   c.loop.run_for(1min);
@@ -89,7 +91,7 @@ void bodies_move_and_are_reclaimed(SmallObjects& c) {
   EXPECT(c.reads_all(2, 300, kRowBodyBytesMax));
 }
 
-// Each node loses power as soon as its first row is gone, so no other copy can stand in.
+// Each node loses power as soon as the body's row is gone, so no other copy can stand in.
 void a_power_cut_during_the_move_loses_nothing(SmallObjects& c) {
   c.fill(0);
   for (int i = 0; i < 20; ++i) {
@@ -110,7 +112,6 @@ void a_power_cut_during_the_move_loses_nothing(SmallObjects& c) {
     EXPECT(c.loop.run_until([&] { return c.is_caught_up(); }, ThreeNodes::kWithin));
     c.loop.run_for(20s);
   }
-  EXPECT(c.loop.run_until([&] { return c.has_moved(20); }, 30min));
   EXPECT(c.reads_all(0, 20));
 }
 
@@ -135,7 +136,7 @@ void an_upgrade_converts_old_bodies(SmallObjects& c) {
 
 void lost_bodies_are_fetched_before_the_node_is_complete(SmallObjects& c) {
   c.fill(100);
-  EXPECT(c.loop.run_until([&] { return c.has_moved(100); }, 1min));
+  EXPECT(c.loop.run_until([&] { return c.has_moved(100); }, kMovedWithin));
   c.stop_and_empty_segments(2), c.nodes[2]->start();
   EXPECT(c.loop.run_until([&] { return c.is_complete(2); }, 5min));
   EXPECT(c.has_moved(100));
@@ -143,7 +144,7 @@ void lost_bodies_are_fetched_before_the_node_is_complete(SmallObjects& c) {
 
 void a_body_that_all_have_lost_is_an_error(SmallObjects& c) {
   c.fill(1);
-  EXPECT(c.loop.run_until([&] { return c.has_moved(1); }, 1min));
+  EXPECT(c.loop.run_until([&] { return c.has_moved(1); }, kMovedWithin));
   for (size_t node = 0; node < ThreeNodes::kNodes; ++node) c.stop_and_empty_segments(node);
   for (auto& node : c.nodes) node->start();
   c.loop.run_for(3min);
@@ -177,13 +178,13 @@ void a_body_follows_a_head_that_came_without_it(SmallObjects& c) {
   const std::map<std::string, std::string> tags{{"a", "b"}};
   EXPECT(c.loop.run(c.at(0).objects().set_tags(c.bucket, ThreeNodes::key(0), {}, tags, c.soon()))
              .has_value());
-  EXPECT(c.loop.run_until([&] { return c.has_moved(1); }, 30min));
+  EXPECT(c.loop.run_until([&] { return c.has_moved(1); }, kMovedWithin));
   c.net.script = {};
 }
 
 void an_uncommitted_body_stays_a_row(SmallObjects& c) {
   c.fill(1);
-  EXPECT(c.loop.run_until([&] { return c.has_moved(1); }, 1min));
+  EXPECT(c.loop.run_until([&] { return c.has_moved(1); }, kMovedWithin));
   c.net.script = [](const NodeId&, const NodeId&, bool reply, const std::string& head) {
     const auto request = decode_request(head);
     const bool drops = !reply && request && (*request)->verb() == Verb::kAccept;

@@ -162,6 +162,7 @@ TEST_CASE_FIXTURE(EncryptedFixture, "only blocks under a private key are said to
 
 TEST_CASE_FIXTURE(EncryptedFixture, "a small body takes one page of LMDB, if the level allows it") {
   store->encryption().always = false;
+  topology.set_level(kMovedBodiesLevel - 1);
   for (const Kind kind : {Kind::kNone, Kind::kKms}) {
     for (size_t size = kInlineBytesMax - 40; size <= kInlineBytesMax; ++size) {
       REQUIRE(put_as("k", sample(size), kind).has_value());

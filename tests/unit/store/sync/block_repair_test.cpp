@@ -609,6 +609,8 @@ TEST_CASE(
   const std::string refused = refused_store_key(block(5, 0).version);
   MemoryRows& rows = c.nodes[2].node.rows;
   rows.rows[refused] = "";
+  // A look-up next to the damaged row fails, too. That of a block's row must not.
+  rows.rows[table_begin(TableId::kConflicts)] = "";
   rows.damaged.insert(refused);
   EXPECT_FALSE(c.catch_up(0));
   c.loop.run_for(seconds(30));
