@@ -52,6 +52,8 @@ void BodyMover::start(Jobs& jobs, Scope& scope, Duration pause) {
   job.finish = [this] { return finish(); };
   job.progress = [this] {
     JobProgress progress;
+    if (is_enabled() && !is_arbiter() && arrivals_.size() > 0)
+      progress.doing = human_count(arrivals_.size(), "object") + " waiting to move into segments";
     if (swept_ > 0 && is_sweeping())
       progress.doing = fmt::format("{} moved out of the metadata store, now in partition {} of {}",
                                    human_count(swept_, "object"), sweep_.partition + 1,

@@ -25,18 +25,19 @@ constexpr Duration kArbiterLookEvery = std::chrono::seconds(5);
 constexpr Duration kArbiterStep = std::chrono::seconds(10);
 
 // A data node that has become an arbiter keeps the small bodies that it had moved.
-Task<Result<WriteBatch>> as_rows(SegmentStore& segments, PartitionId home,
-                                 std::vector<BlockIndex::Listed> blocks) {
-  WriteBatch batch;
+Task<Status> restore_rows(SegmentStore& segments, PartitionId home,
+                          std::vector<BlockIndex::Listed> blocks) {
   for (const BlockIndex::Listed& one : blocks) {
     if (one.id.index != 0 || one.bytes > kInlineBytesMax + kCipherTagBytes) continue;
     const auto record = co_await segments.read_record({home, one.id});
     if (record.is(ErrorCode::kNotFound)) continue;
     if (!record) co_return tl::unexpected<Error>(record.error());
-    if (record->first.owner.bucket.is_zero())
-      batch.put(body_row_key(home, one.id.version), std::string(record->second.view()));
+    if (!record->first.owner.bucket.is_zero()) continue;
+    WriteBatch batch;
+    batch.put(body_row_key(home, one.id.version), std::string(record->second.view()));
+    CO_TRY_STATUS(co_await segments.index().kv().write(std::move(batch)));
   }
-  co_return batch;
+  co_return Status();
 }
 
 }  // namespace
@@ -171,15 +172,14 @@ Task<Status> HandOver::purge(PartitionId partition, TimePoint deadline) {
       all = std::move(given);
       replicas.erase(replicas.begin() + static_cast<ptrdiff_t>(i));  // not in this pass again
     }
-    WriteBatch bodies;
     if (all && at.self_in) {
-      CO_TRY(bodies, co_await as_rows(blocks_.segments(), partition, found));
+      CO_TRY_STATUS(co_await restore_rows(blocks_.segments(), partition, found));
     }
     if (topology_.layout()->epoch != at.epoch)
       co_return fail(ErrorCode::kStale,
                      "the layout has changed; the partition must be checked again");
     if (!all) continue;
-    CO_TRY_STATUS(co_await blocks_.segments().forget(std::move(keys), std::move(bodies)));
+    CO_TRY_STATUS(co_await blocks_.segments().forget(std::move(keys)));
   }
   if (all && !at.self_in) all = co_await check_missing(partition, at, deadline);
   co_return all;
