@@ -1,6 +1,7 @@
 #include "node/storage.h"
 
 #include "store/erasure/service.h"
+#include "store/meta/kv_store.h"
 #include "store/sync/audit.h"
 #include "store/sync/body_mover.h"
 #include "store/sync/changed_blocks.h"
@@ -94,6 +95,8 @@ Task<Status> Storage::open(std::function<void(const Error&)> fatal) {
   segments.fatal = std::move(fatal);
   blocks_ = std::make_unique<BlockLayer>(runtime_, scope_, memory_, config_, kv_, peers_, topology_,
                                          std::move(segments));
+  if (tuning_.measures_flushes)
+    blocks_->service().has_slow_flushes = [this] { return flushes_slowly(kv_); };
   CO_TRY_STATUS(co_await blocks_->open());
   rows_ = std::make_unique<RowLayer>(runtime_, scope_, kv_, peers_, topology_, boot_);
   std::vector<const RegisterTable*> tables;

@@ -43,6 +43,7 @@ struct StorageTuning {
   decltype(SegmentOptions::written_ms) written_ms;  // simulated files have no times
   std::set<size_t> hard_disk_dirs;
   size_t carried_bytes_max = kCarriedBytesMax;
+  bool measures_flushes = true;  // otherwise a hard disk always counts as slow
   DiskWaits* disk_waits = nullptr;
   Rng* sample_rng = nullptr;
   bool has_aes = has_aes_instructions();

@@ -52,8 +52,10 @@ class BlockService : public Blocks, public PeerHandler {
   uint32_t read_step(PartitionId home, BlockId id) const override;
   bool has_hard_disks() const override { return !segments_.options().hard_disk_dirs.empty(); }
   size_t carried_bytes_max() const override {
-    return has_hard_disks() ? segments_.options().carried_bytes_max : 0;
+    return has_hard_disks() && has_slow_flushes() ? segments_.options().carried_bytes_max : 0;
   }
+  // Virtual disks often claim to rotate.
+  std::function<bool()> has_slow_flushes = [] { return true; };
   Task<void> prefetch(std::vector<BlockKey> blocks) override {
     return segments_.reader().prefetch(std::move(blocks));
   }

@@ -18,6 +18,9 @@ constexpr size_t kAllowanceBytes = 2 * kMiB;  // each time the disk is full
 // The index rows of about 100 blocks, which is what a start may have to look for in the segments.
 constexpr size_t kDeferredBytesMax = 16 * kKiB;
 constexpr size_t kTriedBytes = 4 * kKiB;  // as a put's row
+// A fast disk that is busy still has a quick commit now and then.
+constexpr Duration kSlowCommit = std::chrono::milliseconds(4);
+constexpr uint64_t kSlowCommitsMin = 64;
 
 size_t reserve_table_bytes(WriteBatch::Share share) {
   if (share < WriteBatch::Share::kRepair) return 0;
@@ -197,6 +200,10 @@ ChangeLog& change_log_of(Kv& kv) { return static_cast<KvStore&>(kv).change_log()
 
 BodyArrivals& body_arrivals_of(Kv& kv) { return static_cast<KvStore&>(kv).body_arrivals(); }
 
+bool KvStore::flushes_slowly() const { return slow_commits_ >= kSlowCommitsMin; }
+
+bool flushes_slowly(Kv& kv) { return static_cast<KvStore&>(kv).flushes_slowly(); }
+
 Task<Status> KvStore::write(WriteBatch batch) {
   if (batch.empty()) co_return Status();
   CO_TRY_STATUS(enqueue(std::move(batch), Sync::kNow));
@@ -302,12 +309,14 @@ Task<void> KvStore::commit_groups() {
     GroupQueue::Group group = queue_.take();
     const size_t bytes = group.bytes();
     const KvVersion last = group.last();
+    const TimePoint began = runtime_.clock.now();
     Status written;
     {
       const DiskWaits::Timer timer(options_.waits, files_.options().dir, DiskWaits::Kind::kWrite);
       written =
           co_await journal_.append(std::move(group.record), group.first_sequence, group.batches);
     }
+    slow_commits_ = runtime_.clock.now() - began >= kSlowCommit ? slow_commits_ + 1 : 0;
     queue_.written(bytes);
     if (!written) {
       durability_.stop(written.error());

@@ -64,6 +64,8 @@ class KvStore : public Kv {
   Task<void> close() override;
   ChangeLog& change_log() { return log_; }
   BodyArrivals& body_arrivals() { return bodies_; }
+  // Whether each of the recent commits took as long as a hard disk needs.
+  bool flushes_slowly() const;
 
  private:
   Task<bool> run_loaded(std::function<void()> look_ups, TimePoint deadline) override {
@@ -96,10 +98,14 @@ class KvStore : public Kv {
   FoldedReads folded_;
   GroupQueue queue_;
   KvVersion awaited_ = 0;      // of the last batch that was not deferred
+  uint64_t slow_commits_ = 0;  // in a row
   size_t allowance_used_ = 0;  // bytes, see WriteBatch::use_allowance()
   bool committing_ = false, closing_ = false;
   bool damage_told_ = false;
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };
+
+// REQUIRES: `kv` was opened by open_kv.h.
+bool flushes_slowly(Kv& kv);
 
 }  // namespace covey

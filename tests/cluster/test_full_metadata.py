@@ -122,7 +122,7 @@ def test_a_disk_on_which_the_metadata_cannot_grow_by_half_is_reported_early(new_
     client = made.up().client(1, timeout=60)
     served(client.create_bucket, Bucket="tight")
     with ThreadPoolExecutor(8) as pool:
-        list(pool.map(lambda n: served(client.put_object, Bucket="tight", Key=str(n), Body=bytes(4096)), range(8000)))
+        list(pool.map(lambda n: served(client.put_object, Bucket="tight", Key=str(n), Body=bytes(512), Metadata={"a": "x" * 2000}), range(8000)))
     assert made.covey(1, "meta", "snapshot").returncode == 0  # folds the rows
     assert "disk-nearly-full" not in made.problems(1)
     fill(os.path.join(made.dir, "node1", "meta"), 6 << 20)  # 98 % are used

@@ -9,7 +9,7 @@ import pytest
 from local import LocalCluster, running, wait_until
 
 pytestmark = pytest.mark.long
-# Of 4 KiB, one page of the metadata each. Compaction starts when 128 MiB are unused, which is more than three quarters of this file.
+# Each has a head that takes one page of the metadata. Compaction starts when 128 MiB are unused, which is more than three quarters of this file.
 OBJECTS = 35_000
 WRITERS = 8
 
@@ -20,14 +20,14 @@ def file_cluster(request):
 
 
 def body_of(n):
-    return n.to_bytes(4, "big") * 1024
+    return n.to_bytes(4, "big") * 25
 
 
 def fill(cluster, bucket, first):
     """Without boto3, which takes several times as long as the node."""
     with contextlib.closing(http.client.HTTPConnection(cluster.host(1), cluster.port(1), timeout=90)) as connection:
         for n in range(first, OBJECTS, WRITERS):
-            connection.request("PUT", f"/{bucket}/{n:05}", body_of(n))
+            connection.request("PUT", f"/{bucket}/{n:05}", body_of(n), {"x-amz-meta-a": "x" * 2000})
             answer = connection.getresponse()
             assert (answer.status, answer.read()) == (200, b"")
 

@@ -23,6 +23,11 @@ def repair(cluster, k, *command):
     return json.loads(done.stdout)
 
 
+def moves_bodies(cluster, k):
+    jobs = json.loads(cluster.covey(k, "status", "--jobs", "--json").stdout)["jobs"]
+    return any(job["name"] == "small-objects" and job.get("doing") for job in jobs)
+
+
 def fill(cluster, bucket, objects, seed, sizes=None):
     rng = random.Random(seed)
     sizes = sizes or SIZES
@@ -35,6 +40,7 @@ def fill(cluster, bucket, objects, seed, sizes=None):
     with ThreadPoolExecutor(8) as pool:
         list(pool.map(put, bodies.items()))
     wait_until("every copy is written", lambda: cluster.status(1)["copies_to_repair"] == 0)
+    wait_until("every body is in a segment", lambda: not any(moves_bodies(cluster, k) for k in cluster.nodes))
     return {key: hashlib.sha256(body).hexdigest() for key, body in bodies.items()}
 
 

@@ -179,8 +179,8 @@ Task<Status> Incarnation::open_cluster() {
   tuning.segment_bytes = kSimSegmentBytes;
   tuning.open_segments_max = 2;  // so that reads have to open files
   if (node_.id.bytes[0] % 2 == 0) tuning.hard_disk_dirs = {0};
-  // A batch may take a quarter of a journal file, and may hold the bodies of two versions.
-  tuning.carried_bytes_max = std::min<size_t>(24 * kKiB, node_.journal_file_bytes / 10);
+  tuning.carried_bytes_max = node_.carried_bytes_max;
+  tuning.measures_flushes = false;
   tuning.align_from_bytes = kSimAlignFromBytes;
   tuning.reclaim_pause = node_.reclaim_pause;
   tuning.resync.every = node_.resync_every;

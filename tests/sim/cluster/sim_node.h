@@ -160,6 +160,7 @@ class SimNode {
   std::function<void(const std::string& row)> on_blocked;  // as PageCache::on_blocked
   Duration fold_pace{0}, resync_every{0}, reclaim_pause{0};
   uint64_t journal_file_bytes = 0;
+  size_t carried_bytes_max = 0;  // scripted scenarios rely on bodies above 4 KiB being blocks
   SyncSizes sync_sizes;
   std::optional<Duration> sync_turn, audit_pause;
   uint64_t large_from = ResyncSettings().large_from;

@@ -105,6 +105,8 @@ World::World(uint64_t the_seed, const std::string& only, Trace::Print print)
     nodes.back()->seek_max = knobs.seek_max;
     nodes.back()->on_blocked = [this](const std::string& row) { look_up_blocked(*this, row); };
     nodes.back()->journal_file_bytes = knobs.journal_file_bytes;
+    // A batch may take a quarter of a journal file, and may hold the bodies of two versions.
+    nodes.back()->carried_bytes_max = std::min<size_t>(24 * kKiB, knobs.journal_file_bytes / 10);
     nodes.back()->resync_every = knobs.resync_every;
     nodes.back()->sync_sizes = knobs.sync_sizes;
     nodes.back()->sync_turn = knobs.sync_turn;
