@@ -197,6 +197,14 @@ void an_uncommitted_body_stays_a_row(SmallObjects& c) {
   EXPECT(c.reads_all(0, 1));
 }
 
+void a_body_stays_a_row_while_no_segment_takes_it(SmallObjects& c) {
+  c.fill(0);
+  for (size_t node = 0; node < ThreeNodes::kNodes; ++node) c.loop.run(c.segments(node).close());
+  EXPECT(c.put(0, kBodyBytes));
+  c.loop.run_for(20s);
+  EXPECT(c.body_rows(0) == 1 && c.body_rows(1) == 1 && c.reads_all(2, 1));
+}
+
 struct Scenario {
   const char* name;
   void (*run)(SmallObjects&);
@@ -209,7 +217,8 @@ constexpr Scenario kScenarios[] = {
     {"lost on all nodes", a_body_that_all_have_lost_is_an_error},
     {"returning node", a_returning_node_gets_moved_bodies},
     {"head without body", a_body_follows_a_head_that_came_without_it},
-    {"uncommitted head", an_uncommitted_body_stays_a_row}};
+    {"uncommitted head", an_uncommitted_body_stays_a_row},
+    {"no segment", a_body_stays_a_row_while_no_segment_takes_it}};
 
 bool passes(const Scenario& scenario, uint64_t seed) {
   SmallObjects cluster(seed);
