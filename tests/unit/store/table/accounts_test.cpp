@@ -373,6 +373,20 @@ TEST_CASE("accounts: a row below a floor that is being raised is not acknowledge
   EXPECT(c.tables(0).get(kPolicyTable, "ann/any") == "{}");
 }
 
+TEST_CASE("accounts: a push from a higher floor does not enable a deleted key") {
+  AccountNodes c(4, 3);
+  for (const char* name : {"earlier", "key"}) REQUIRE(c.create(0, name));
+  REQUIRE(c.set_disabled(0, "key", true));
+  c.isolate(2);
+  for (const char* name : {"earlier", "key"}) REQUIRE(c.remove(0, name));
+  // The floor is the median of three tombstones: that of the key, just below its disabling row's.
+  c.tables(0).limits.tombstones = 1;
+  REQUIRE(c.loop.run(c.tables(0).raise_floor(c.soon())));
+  c.net.heal();
+  REQUIRE(c.loop.run(c.tables(3).job().pass(c.late)));  // a node that is no member pushes
+  EXPECT(c.secret(2, "key") == "none");
+}
+
 TEST_CASE("accounts: nothing is erased while older nodes may run") {
   AccountNodes c(3, 3, kAccountsLevel - 1);
   REQUIRE(c.create(0, "key"));
