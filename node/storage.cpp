@@ -1,7 +1,9 @@
 #include "node/storage.h"
 
+#include "proto/protocol.h"
 #include "store/erasure/service.h"
 #include "store/meta/kv_store.h"
+#include "store/objects/tables/row_gaps.h"
 #include "store/sync/audit.h"
 #include "store/sync/body_mover.h"
 #include "store/sync/changed_blocks.h"
@@ -32,6 +34,10 @@ Task<Result<Blob>> read_first_block(SegmentStore& segments, PartitionId home, Ve
   CO_TRY(SegmentReader::Stored stored,
          co_await segments.get({home, {version, 0}}, 0, SegmentReader::kWholeBlock));
   co_return std::move(stored.bytes);
+}
+
+void pack_rows_if_allowed(Kv& kv, const LayoutState& state) {
+  if (state.level >= kPackedRowsLevel) row_templates_of(kv).start_packing(find_row_gaps);
 }
 
 // A job that scans all metadata would take the page cache and the loop from a catch-up.
@@ -136,6 +142,7 @@ Task<Status> Storage::open(std::function<void(const Error&)> fatal) {
 
 void Storage::on_adopt(const LayoutState& state) {
   rows_->registers().on_epoch_change();
+  pack_rows_if_allowed(kv_, state);
   if (objects_) objects_->cipher_choice().choose(state);
 }
 
@@ -182,6 +189,7 @@ void Storage::start_sync() {
 }
 
 void Storage::start() {
+  if (topology_.layout()) pack_rows_if_allowed(kv_, *topology_.layout());
   objects_ =
       std::make_unique<ObjectLayer>(ObjectLayer::Deps{runtime_, scope_, memory_, config_, kv_,
                                                       topology_, *blocks_, *rows_, *accounts_},

@@ -46,5 +46,6 @@ inline constexpr uint32_t kRestoreLevel = 14;  // whichever node comes first doe
 inline constexpr uint32_t kAccountsLevel = 15;
 // An inline body may be a block, and may have up to 64 KiB (adr/0039-small-objects.md).
 inline constexpr uint32_t kMovedBodiesLevel = 16;
+inline constexpr uint32_t kPackedRowsLevel = 16;  // formats/metadata.md
 
 }  // namespace covey

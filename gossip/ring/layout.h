@@ -100,6 +100,11 @@ struct LayoutState {
   bool has_departed(const NodeId& node) const;
   // In either layout. nullptr: it is no member.
   const Member* member(const NodeId& node) const;
+  // In the next layout, or else in the current one.
+  bool is_arbiter(const NodeId& node) const {
+    const Member* found = (next ? *next : current).find(node);
+    return found != nullptr && found->arbiter;
+  }
   const GatewayNode* gateway(const NodeId& node) const;
   // Whether this cluster was recovered from the cluster of `old`, and `node` was not given up.
   bool recovers(const LayoutState& old, const NodeId& node) const;

@@ -191,6 +191,8 @@ ReplyTask list_v2(Call& call) {
   } else if (start_after) {
     page.request.after = *start_after;
   }
+  const bool with_owner = lower(call.param_or_empty("fetch-owner")) == "true";
+  page.request.with_owners = with_owner || page.metadata != nullptr;
   CO_TRY_STATUS(co_await fetch(call, page));
   XmlWriter xml("ListBucketResult", page.bytes_estimate());
   write_head(xml, page);
@@ -199,7 +201,6 @@ ReplyTask list_v2(Call& call) {
   if (start_after) xml.element("StartAfter", page.shown(*start_after));
   if (page.found.truncated) xml.element("NextContinuationToken", hex_encode(page.found.next));
   OwnerWriter owners(call.gateway.users());
-  bool with_owner = lower(call.param_or_empty("fetch-owner")) == "true";
   CO_TRY_STATUS(write_contents(xml, page, with_owner ? &owners : nullptr));
   co_return xml_reply(xml.take());
 }

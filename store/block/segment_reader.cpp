@@ -87,6 +87,8 @@ Status SegmentReader::unreadable(const BlockKey& key, const BlockPlace& place, i
 Task<Result<Blob>> SegmentReader::read_at(BlockPlace place, uint32_t offset, uint32_t size,
                                           CheckedBy by) {
   CO_TRY(std::shared_ptr<File> file, co_await files_.file(place.segment));
+  const auto ahead = seeks_slowly(place.segment) ? streams_.follow(place) : std::nullopt;
+  if (ahead) co_await file->prefetch(ahead->start, ahead->bytes);
   const uint64_t payload = place.start + place.head_bytes;
   if (by == CheckedBy::kCaller) {
     CO_TRY(Blob unchecked, co_await file->read(payload + offset, size));

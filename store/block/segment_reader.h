@@ -13,6 +13,7 @@
 #include "store/block/block_index.h"
 #include "store/block/damaged_blocks.h"
 #include "store/block/neighbours.h"
+#include "store/block/read_streams.h"
 #include "store/block/segment_files.h"
 #include "store/block/segment_format.h"
 #include "store/block/segment_options.h"
@@ -66,6 +67,7 @@ class SegmentReader {
   SegmentFiles& files_;
   BlockIndex& index_;
   DamagedBlocks& damaged_;
+  ReadStreams streams_;
 };
 
 }  // namespace covey

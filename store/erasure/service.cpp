@@ -19,6 +19,7 @@ constexpr WorkLimits kErasureLimits{.rest_max = std::chrono::seconds(2),
                                     .gather = std::chrono::milliseconds(50)};
 // A count takes a 20th of the time, or a 200th while it only serves `covey status`.
 constexpr int kPausesPerCount = 20, kIdlePausesPerCount = 200;
+constexpr Duration kFirstIdleCountWithin = std::chrono::hours(24);
 constexpr size_t kErasureVersionsAtOnce = 65536;  // about 5 MiB; for more the rows are read again
 constexpr size_t kErasureBlocksAtOnce = 1024;
 constexpr size_t kPreparedMax = 256;
@@ -99,6 +100,11 @@ JobProgress ErasureService::progress() const {
 }
 
 Job ErasureService::job() {
+  // A count reads the whole block index, which must not slow down the recovery from a power cut.
+  if (classes_.of_any() == StorageProfile() && !deps_.blocks.coverage().is_possible()) {
+    const std::chrono::seconds delay(deps_.blocks.segments().index().live_bytes() / kMiB);
+    next_pass_ = deps_.runtime.clock.after(std::min<Duration>(delay, kFirstIdleCountWithin));
+  }
   Job job;
   job.name = "classes";
   job.pass = [this](Scope&) { return pass(); };

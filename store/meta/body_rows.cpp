@@ -12,10 +12,11 @@ constexpr size_t kBodyArrivalsMax = 65536, kBodyKeyBytesMax = 4 * kMiB;
 
 }  // namespace
 
-std::string body_row_key(PartitionId partition, const VersionId& version) {
+std::string attachment_store_key(PartitionId partition, const VersionId& owner,
+                                 std::string_view suffix) {
   std::string key = table_begin(TableId::kAttachments);
   Writer w(key);
-  w.u16_be(static_cast<uint16_t>(partition)), w.raw(version.view()), w.raw(kInlineSuffix);
+  w.u16_be(static_cast<uint16_t>(partition)), w.raw(owner.view()), w.raw(suffix);
   return key;
 }
 

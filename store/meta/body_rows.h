@@ -22,7 +22,11 @@ inline constexpr size_t kRowBodyBytesMax = 512;
 // The largest body that may travel with its head, to save a hard disk's flushes.
 inline constexpr size_t kCarriedBytesMax = 64 * kKiB;
 
-std::string body_row_key(PartitionId partition, const VersionId& version);
+std::string attachment_store_key(PartitionId partition, const VersionId& owner,
+                                 std::string_view suffix);
+inline std::string body_row_key(PartitionId partition, const VersionId& version) {
+  return attachment_store_key(partition, version, kInlineSuffix);
+}
 // Whether a row of this size belongs to a larger object, even if it includes an encryption tag.
 constexpr bool is_movable_body(size_t stored_bytes) { return stored_bytes > kRowBodyBytesMax + 16; }
 

@@ -29,6 +29,7 @@ struct ColdRow {
   std::string key;
   char database = 0;
   bool reads_on = false;  // a cursor came to it, and will need the rows that follow
+  std::string end = {};   // ... up to this key; empty: not known
 };
 inline tl::unexpected<Error> row_is_cold() {
   return fail(ErrorCode::kOverloaded, "the row is not cached in memory");
@@ -44,6 +45,8 @@ class FoldCursor {
   virtual std::string_view key() const = 0;
   virtual std::string_view value() const = 0;
   virtual Status status() const = 0;
+  // Limits the read-ahead. `end` outlives the cursor's moves.
+  virtual void expect_end(std::string_view /*end*/) {}
 };
 
 // A check of everything in the target, a piece at a time. It is made and destroyed on the

@@ -8,6 +8,7 @@
 namespace covey {
 
 enum class TableId : uint8_t {
+  kTemplates = 0x0f,  // number u16 BE -> what packed rows have in common (row_templates.h)
   // Registers (store/register): [table][partition u16 BE][register key].
   kHeads = 0x10,      // bucket id, shard u16 BE, object key -> HeadRow
   kUploads = 0x11,    // bucket id, shard u16 BE, object key, 0x00, upload id -> UploadRow

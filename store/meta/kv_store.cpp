@@ -88,6 +88,7 @@ KvStore::~KvStore() {
 
 Task<Status> KvStore::open() {
   CO_TRY(std::optional<FoldPosition> position, target_.position());
+  CO_TRY_STATUS(rows_.templates().load(target_));
   CO_TRY_STATUS(log_.restore(position ? position->sequence : 0));
   JournalRecovery recovery(files_);
   CO_TRY_STATUS(co_await recovery.load(position));
@@ -199,6 +200,8 @@ KvFull full_disk(Kv& kv) { return static_cast<KvStore&>(kv).full(); }
 ChangeLog& change_log_of(Kv& kv) { return static_cast<KvStore&>(kv).change_log(); }
 
 BodyArrivals& body_arrivals_of(Kv& kv) { return static_cast<KvStore&>(kv).body_arrivals(); }
+
+RowTemplates& row_templates_of(Kv& kv) { return static_cast<KvStore&>(kv).row_templates(); }
 
 bool KvStore::flushes_slowly() const { return slow_commits_ >= kSlowCommitsMin; }
 

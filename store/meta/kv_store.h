@@ -63,6 +63,7 @@ class KvStore : public Kv {
   KvJournalState journal_state() const override;
   Task<void> close() override;
   ChangeLog& change_log() { return log_; }
+  RowTemplates& row_templates() { return rows_.templates(); }
   BodyArrivals& body_arrivals() { return bodies_; }
   // Whether each of the recent commits took as long as a hard disk needs.
   bool flushes_slowly() const;

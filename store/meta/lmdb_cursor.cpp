@@ -17,6 +17,7 @@ void LmdbCursor::stop_at(Error error) {
   if (error_) return;  // the first one says more
   error_ = std::move(error);
   valid_ = false;
+  if (avoids_disk_ && error_->code == ErrorCode::kOverloaded) lmdb_.residency_.end_last_note(end_);
   // A long one is on another thread, and its owner tells.
   if (error_->code == ErrorCode::kCorrupt && !gone_) lmdb_.on_damage(*error_);
 }

@@ -33,6 +33,7 @@ class LmdbCursor final : public FoldCursor {
   Status status() const override {
     return error_ ? Status(fail(error_->code, error_->message)) : Status();
   }
+  void expect_end(std::string_view end) override { end_ = end; }
 
  private:
   // From where the cursor of `level` was moved to (rc: the answer), goes on to the first leaf;
@@ -64,7 +65,7 @@ class LmdbCursor final : public FoldCursor {
   const char* warm_to_[kKeyLevels] = {};  // what LmdbResidency::check_path has returned last
   std::string_view last_;                 // the LMDB key before, at level 0: rows must ascend
   bool valid_ = false;
-  std::string_view key_, value_;
+  std::string_view key_, value_, end_;
 };
 
 }  // namespace covey

@@ -68,13 +68,16 @@ class TreePath {
     return true;
   }
 
-  // The leaves that follow under the same branch.
-  std::vector<uint64_t> leaves_ahead(size_t count) const {
+  // The leaves that follow under the same branch, and begin below `end` unless that is empty.
+  std::vector<uint64_t> leaves_ahead(size_t count, std::string_view end) const {
     std::vector<uint64_t> numbers;
     if (depth_ < 2) return numbers;
     const Turn& branch = turns_[depth_ - 2];
-    for (size_t i = branch.at + 1; i < branch.nodes && numbers.size() < count; ++i)
-      numbers.push_back(node_of(branch, i, false).size);
+    for (size_t i = branch.at + 1; i < branch.nodes && numbers.size() < count; ++i) {
+      const LmdbNode leaf = node_of(branch, i, false);
+      if (!end.empty() && leaf.key >= end) break;
+      numbers.push_back(leaf.size);
+    }
     return numbers;
   }
 
@@ -159,7 +162,7 @@ void load_lmdb_pages(const LmdbMap& map, const ColdRow& row) {
   TreePath path(map, static_cast<RowKind>(row.database), read);
   if (!walk_around(path, row.key)) return;
   // The disk gets all requests before anything waits for one.
-  for (const uint64_t leaf : path.leaves_ahead(row.reads_on ? kLeavesAhead : 0))
+  for (const uint64_t leaf : path.leaves_ahead(row.reads_on ? kLeavesAhead : 0, row.end))
     if (leaf < map.pages) ask_for(map, {leaf * map.page_bytes, map.page_bytes});
   std::vector<MapRange> values;
   uint64_t value_bytes = 0;
@@ -172,7 +175,7 @@ void load_lmdb_pages(const LmdbMap& map, const ColdRow& row) {
       ask_for(map, value);
       values.push_back(value), value_bytes += value.bytes;
     }
-    if (!row.reads_on) break;
+    if (!row.reads_on || (!row.end.empty() && path.node(i).key >= row.end)) break;
   }
   for (const MapRange& value : values) touch(map, value);
 }
@@ -205,6 +208,11 @@ bool LmdbResidency::has(const LmdbMap& map, uint64_t offset, uint64_t bytes) {
 tl::unexpected<Error> LmdbResidency::note(RowKind kind, std::string_view key, bool reads_on) {
   cold_->push_back({std::string(key), static_cast<char>(kind), reads_on});
   return row_is_cold();
+}
+
+void LmdbResidency::end_last_note(std::string_view end) {
+  if (cold_ && !cold_->empty() && cold_->back().database == static_cast<char>(RowKind::kRoot))
+    cold_->back().end = end;
 }
 
 Result<const char*> LmdbResidency::check_path(const LmdbMap& map, RowKind kind,

@@ -45,6 +45,8 @@ class LmdbResidency {
   Status check_value(const LmdbMap& map, RowKind kind, std::string_view key, std::string_view value,
                      bool reads_on);
   tl::unexpected<Error> note(RowKind kind, std::string_view key, bool reads_on);
+  // Sets ColdRow::end of the row that was noted last.
+  void end_last_note(std::string_view end);
 
   bool has(const LmdbMap& map, uint64_t offset, uint64_t bytes);
 

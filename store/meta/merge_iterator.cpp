@@ -7,13 +7,15 @@ namespace covey {
 MergeIterator::MergeIterator(std::shared_ptr<const MemTable> active,
                              std::shared_ptr<const MemTable> folding,
                              std::unique_ptr<FoldCursor> folded, std::string begin, std::string end,
-                             uint64_t& erased_passed)
+                             const RowTemplates& templates, uint64_t& erased_passed)
     : active_(std::move(active)),
       folding_(std::move(folding)),
       folded_(std::move(folded)),
       end_(std::move(end)),
+      templates_(templates),
       erased_passed_(erased_passed),
       layers_{{active_.get(), {}}, {folding_.get(), {}}} {
+  folded_->expect_end(end_);
   seek(begin);
 }
 
@@ -68,6 +70,7 @@ void MergeIterator::settle() {
       return;
     }
     valid_ = key_ < end_;
+    if (valid_) value_ = templates_.unpack(key_, value_, unpacked_);
     return;
   }
 }

@@ -8,6 +8,7 @@
 #include "store/meta/fold_target.h"
 #include "store/meta/kv.h"
 #include "store/meta/mem_table.h"
+#include "store/meta/row_templates.h"
 
 namespace covey {
 
@@ -16,7 +17,7 @@ class MergeIterator final : public KvIterator {
   // `folding` may be null. `erased_passed` counts the erased rows that it steps over.
   MergeIterator(std::shared_ptr<const MemTable> active, std::shared_ptr<const MemTable> folding,
                 std::unique_ptr<FoldCursor> folded, std::string begin, std::string end,
-                uint64_t& erased_passed);
+                const RowTemplates& templates, uint64_t& erased_passed);
 
   bool valid() const override { return valid_; }
   std::string_view key() const override { return key_; }
@@ -39,7 +40,8 @@ class MergeIterator final : public KvIterator {
 
   std::shared_ptr<const MemTable> active_, folding_;
   std::unique_ptr<FoldCursor> folded_;
-  std::string end_;
+  std::string end_, unpacked_;
+  const RowTemplates& templates_;
   uint64_t& erased_passed_;
   Layer layers_[2];
   bool valid_ = false, folded_has_key_ = false;

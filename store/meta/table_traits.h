@@ -66,6 +66,7 @@ constexpr TableTraits traits_of(TableId table) {
 
     // Garbage is purged by the partition that its rows name, hints when they are handed over.
     case TableId::kGarbage:
+    case TableId::kTemplates:
     case TableId::kHints:
     case TableId::kChangeLog:
     case TableId::kBlockCounts:

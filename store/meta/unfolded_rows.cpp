@@ -1,5 +1,6 @@
 #include "store/meta/unfolded_rows.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "base/core/log.h"
@@ -12,6 +13,16 @@ namespace {
 constexpr Duration kFoldRetryEvery = std::chrono::seconds(2);  // while the disk is full
 constexpr Duration kIdleFoldAfter = std::chrono::seconds(15);
 constexpr size_t kIdleFoldShare = 16;  // of a full table; single writes cause no fold
+
+class EmptyCursor final : public FoldCursor {
+ public:
+  void seek(std::string_view /*key*/) override {}
+  void next() override {}
+  bool valid() const override { return false; }
+  std::string_view key() const override { return {}; }
+  std::string_view value() const override { return {}; }
+  Status status() const override { return {}; }
+};
 
 }  // namespace
 
@@ -35,16 +46,31 @@ Result<std::optional<KvValue>> UnfoldedRows::get(std::string_view key) {
   if (!row && folding_) row = folding_->find(key);
   if (row) {
     if (!row->value) return std::optional<KvValue>();
-    return std::optional<KvValue>(KvValue{*row->value, row->version});
+    return std::optional<KvValue>(KvValue{unpacked(key, *row->value), row->version});
   }
   TRY(std::optional<std::string> folded, target_.get(key));
   if (!folded) return std::optional<KvValue>();
-  return std::optional<KvValue>(KvValue{std::move(*folded), 0});
+  return std::optional<KvValue>(KvValue{unpacked(key, std::move(*folded)), 0});
+}
+
+std::string UnfoldedRows::unpacked(std::string_view key, std::string stored) {
+  std::string buffer;
+  const std::string_view row = templates_.unpack(key, stored, buffer);
+  if (row.data() == stored.data()) return stored;
+  buffer.resize(row.size());
+  return buffer;
 }
 
 std::unique_ptr<KvIterator> UnfoldedRows::scan(std::string begin, std::string end) {
-  return std::make_unique<MergeIterator>(active_, folding_, target_.cursor(), std::move(begin),
-                                         std::move(end), erased_passed_);
+  // The scan of a single row that is in memory must not cost a seek.
+  const bool is_single =
+      end.size() == begin.size() + 1 && end.back() == '\0' && end.starts_with(begin);
+  const bool is_unfolded =
+      is_single && (active_->find(begin) || (folding_ && folding_->find(begin)));
+  std::unique_ptr<FoldCursor> folded =
+      is_unfolded ? std::make_unique<EmptyCursor>() : target_.cursor();
+  return std::make_unique<MergeIterator>(active_, folding_, std::move(folded), std::move(begin),
+                                         std::move(end), templates_, erased_passed_);
 }
 
 void UnfoldedRows::apply_journaled(WriteBatch batch, KvVersion version) {
@@ -59,10 +85,11 @@ void UnfoldedRows::apply(WriteBatch batch, KvVersion version) {
     active_->set(std::move(op.key), std::move(op.value), version);
 }
 
-std::shared_ptr<const MemTable> UnfoldedRows::freeze(uint64_t sequence) {
+std::shared_ptr<MemTable> UnfoldedRows::freeze(uint64_t sequence) {
   WriteBatch logs;
   log_.save(sequence, logs);
   apply(std::move(logs), 0);
+  replayed_bytes_ = 0;
   return std::exchange(active_, std::make_shared<MemTable>());
 }
 
@@ -80,15 +107,24 @@ Task<Status> UnfoldedRows::fold_replayed(FoldPosition covered) {
   co_return Status();
 }
 
+void UnfoldedRows::replayed(KvVersion last) {
+  visible_ = last;
+  if (options_.folds_later) replayed_bytes_ = active_->bytes();
+}
+
+// Replayed rows postpone the fold. The replicas compare just these rows after a crash, and a fold
+// would both occupy the disk and turn each look-up into a seek.
 void UnfoldedRows::start_fold_if_due() {
   if (running_ || durability_.failed()) return;
   // Then the files that a fold releases must serve again: a put leaves the last spare alone.
   const bool no_more_files = upkeep_.no_space() || !files_.wants_spare();
+  const size_t table_limit = options_.fold_bytes + std::min(replayed_bytes_, options_.fold_bytes);
+  const uint64_t journal_limit = options_.journal_file_bytes * (replayed_bytes_ > 0 ? 7 : 5) / 2;
   bool due = folding_ ? runtime_.clock.now() >= retry_at_
-                      : active_->bytes() >= options_.fold_bytes ||
+                      : active_->bytes() >= table_limit ||
                             (no_more_files && files_.spares() <= 1 &&
                              journal_.held_bytes() > options_.journal_file_bytes) ||
-                            journal_.held_bytes() > options_.journal_file_bytes * 5 / 2;
+                            journal_.held_bytes() > journal_limit;
   if (due) return start_fold();
   if (options_.folds_later && active_->bytes() >= options_.fold_bytes / kIdleFoldShare &&
       !std::exchange(awaits_idle_, true))
@@ -137,6 +173,7 @@ Task<Status> UnfoldedRows::fold_once() {
   if (!folding_) {
     folding_ = freeze(visible_);
     position_ = {visible_, journal_.generation()};
+    co_await templates_.pack(runtime_.loop, *folding_);
   }
   // LMDB never runs ahead of the journal.
   CO_TRY_STATUS(co_await durability_.wait(position_.sequence));

@@ -21,6 +21,7 @@
 #include "store/meta/mem_table.h"
 #include "store/meta/open_kv.h"
 #include "store/meta/relief.h"
+#include "store/meta/row_templates.h"
 
 namespace covey {
 
@@ -34,6 +35,7 @@ class UnfoldedRows {
   Result<std::optional<KvValue>> get(std::string_view key);
   std::unique_ptr<KvIterator> scan(std::string begin, std::string end);
   KvVersion visible() const { return visible_; }
+  RowTemplates& templates() { return templates_; }
 
   // Makes a batch visible. `version`: the next one.
   void apply_journaled(WriteBatch batch, KvVersion version);
@@ -45,7 +47,7 @@ class UnfoldedRows {
 
   // While the journal is replayed, and after the last batch. Errors: as fold_once().
   Task<Status> fold_replayed(FoldPosition covered);
-  void replayed(KvVersion last) { visible_ = last; }
+  void replayed(KvVersion last);
   void start_fold_if_due();
   // Erased rows stay in the tables until a fold, and a node without writes has no other reason to
   // begin one. This begins one when scans have spent enough work on such rows.
@@ -63,7 +65,8 @@ class UnfoldedRows {
   bool no_space() const { return no_space_; }  // the target could not grow
 
  private:
-  std::shared_ptr<const MemTable> freeze(uint64_t sequence);
+  std::string unpacked(std::string_view key, std::string stored);
+  std::shared_ptr<MemTable> freeze(uint64_t sequence);
   Task<void> fold_in_background();
   Task<void> fold_when_idle();
 
@@ -77,13 +80,15 @@ class UnfoldedRows {
   Durability& durability_;
   Relief& relief_;
   ChangeLog& log_;
+  RowTemplates templates_;
   KvVersion visible_ = 0;
   std::shared_ptr<MemTable> active_ = std::make_shared<MemTable>();
   // Null: none, else being folded or (disk full) to be tried again.
-  std::shared_ptr<const MemTable> folding_;
+  std::shared_ptr<MemTable> folding_;
   FoldPosition position_;  // what folding_ covers
   TimePoint retry_at_;
   uint64_t erased_passed_ = 0;  // by scans, since the last fold
+  size_t replayed_bytes_ = 0;   // in the active table, if they may stay there for a while
   bool running_ = false, awaits_idle_ = false;
   Scope idle_scope_;
   bool no_space_ = false;

@@ -202,12 +202,4 @@ std::string fence_store_key(PartitionId partition, const BucketId& bucket) {
   return out;
 }
 
-std::string attachment_store_key(PartitionId partition, const VersionId& owner,
-                                 std::string_view suffix) {
-  std::string out = register_store_prefix(TableId::kAttachments, partition);
-  out.append(owner.view());
-  out.append(suffix);
-  return out;
-}
-
 }  // namespace covey

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "base/core/result.h"
+#include "store/meta/body_rows.h"
 #include "store/register/rank.h"
 #include "store/register/rare_list.h"
 #include "store/register/registers.h"
@@ -86,7 +87,5 @@ std::string register_store_prefix(TableId table, PartitionId partition);
 inline constexpr size_t kStorePrefixBytes = 3;
 std::string partition_store_key(PartitionId partition);
 std::string fence_store_key(PartitionId partition, const BucketId& bucket);
-std::string attachment_store_key(PartitionId partition, const VersionId& owner,
-                                 std::string_view suffix);
 
 }  // namespace covey

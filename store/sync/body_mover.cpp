@@ -68,11 +68,7 @@ void BodyMover::start(Jobs& jobs, Scope& scope, Duration pause) {
 
 bool BodyMover::is_enabled() const { return topology_.layout()->level >= kMovedBodiesLevel; }
 
-bool BodyMover::is_arbiter() const {
-  const auto layout = topology_.layout();
-  const Member* self = (layout->next ? *layout->next : layout->current).find(topology_.self());
-  return self != nullptr && self->arbiter;
-}
+bool BodyMover::is_arbiter() const { return topology_.layout()->is_arbiter(topology_.self()); }
 
 // An arbiter's sweep waits until it becomes a data node.
 bool BodyMover::is_sweeping() const {

@@ -98,14 +98,7 @@ Job HandOver::arbiter_job() {
   job.name = "arbiter";
   job.pass = [this](Scope& scope) { return empty_arbiter(scope); };
   job.pause = every(kArbiterLookEvery);
-  job.due = [this] {
-    const auto state = topology_.layout();
-    const auto is_arbiter_of = [this](const Layout& layout) {
-      const Member* self = layout.find(topology_.self());
-      return self != nullptr && self->arbiter;
-    };
-    return is_arbiter_of(state->next ? *state->next : state->current);
-  };
+  job.due = [this] { return topology_.layout()->is_arbiter(topology_.self()); };
   job.progress = [this] {
     JobProgress progress;
     if (arbiter_bytes_ > 0)

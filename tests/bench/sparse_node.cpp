@@ -1,5 +1,6 @@
 // sparse_node COVEY_TOML OBJECTS: adds objects of 4 MiB to a stopped node. Their rows are real, and
-// their segment files are holes, so reading one finds damage. Each node gets the same objects.
+// their segment files are holes, except for two records of zeros that a disk sample finds. Reading
+// any other block finds damage. Each node gets the same objects.
 //
 // The node must hold one bucket with an unencrypted object of 4 MiB in each shard. These serve as
 // templates. tests/bench/sparse sets such a cluster up.
@@ -7,6 +8,7 @@
 #include <xxhash.h>
 
 #include <algorithm>
+#include <array>
 #include <cstring>
 
 #include "box/metadata_place.h"
@@ -14,6 +16,7 @@
 #include "gossip/ring/topology.h"
 #include "proto/rows.pb.h"
 #include "store/block/block_index.h"
+#include "store/block/segment_format.h"
 #include "store/meta/node_rows.h"
 #include "store/objects/tables/keys.h"
 #include "store/register/usage.h"
@@ -23,6 +26,9 @@ namespace {
 
 constexpr uint32_t kShards = 8, kBlocksPerObject = 4, kObjectsPerSegment = 15, kHeadBytes = 192;
 constexpr uint32_t kRecordBytes = kHeadBytes + kBlockBytes;
+// A sample tolerates a stretch without records that is as long as the file's unused space.
+constexpr uint32_t kRecordsPerSegment = kObjectsPerSegment * kBlocksPerObject;
+constexpr uint32_t kRecordsPerStretch = kRecordsPerSegment / 2;
 constexpr size_t kRowsPerBatch = 4096;
 
 std::string name_of(uint32_t object) { return fmt::format("sparse/{:010}", object); }
@@ -41,7 +47,10 @@ uint64_t segment_of(uint32_t object) { return 2 * (uint64_t{object} / kObjectsPe
 class SparseNode {
  public:
   SparseNode(Disk& disk, Kv& kv, const Config& config, uint32_t objects)
-      : disk_(disk), kv_(kv), files_(disk, config.data_dirs, 1), objects_(objects) {}
+      : disk_(disk),
+        kv_(kv),
+        files_(disk, config.data_dirs, 1),
+        objects_(objects - objects % kObjectsPerSegment) {}
 
   Task<Status> fill() {
     CO_TRY(const Templates templates, read_templates());
@@ -81,6 +90,7 @@ class SparseNode {
       co_return fail(ErrorCode::kInvalid, "each object must have 4 MiB and be unencrypted");
     const PartitionId home = head.extents(0).home();
     const auto shard = static_cast<uint8_t>(prefix.back());
+    homes_[shard] = home;
     batch_.erase(counted_store_key(home));
     std::vector<std::pair<VersionId, uint32_t>> versions;
     for (uint32_t object = 0; object < objects_; ++object) {
@@ -116,12 +126,15 @@ class SparseNode {
   Task<Status> add_segments() {
     batch_.erase(node_row_key(kCheckpointRow));  // its counts lack these blocks
     for (uint32_t first = 0; first < objects_; first += kObjectsPerSegment) {
-      const uint64_t id = segment_of(first), count = std::min(kObjectsPerSegment, objects_ - first);
+      const uint64_t id = segment_of(first);
       Segment& segment = files_.add(id);
-      segment.used = count * kBlocksPerObject * kRecordBytes;
-      segment.end += segment.used;
+      segment.used = uint64_t{kRecordsPerSegment} * kRecordBytes;
+      segment.end += segment.used + uint64_t{kRecordsPerStretch} * kRecordBytes;
       CO_TRY(const auto file, co_await disk_.open(files_.path(id), Disk::Open::kCreate));
       CO_TRY_STATUS(co_await file->truncate(segment.end));
+      for (const uint32_t record : {kRecordsPerStretch - 1, kRecordsPerSegment - 1}) {
+        CO_TRY_STATUS(co_await write_head(*file, first + record / kBlocksPerObject, record));
+      }
       files_.remember(batch_, id);
       if (batch_.ops().size() < kRowsPerBatch) continue;
       CO_TRY_STATUS(co_await flush());
@@ -129,10 +142,22 @@ class SparseNode {
     co_return Status();
   }
 
+  Task<Status> write_head(File& file, uint32_t object, uint32_t record) {
+    static const std::string kZeros(kBlockBytes, '\0');
+    static const std::vector<uint32_t> kCrcs = chunk_crcs_of(kZeros);
+    const BlockId id{version_of(object), record % kBlocksPerObject};
+    const PartitionId home = homes_[shard_of_key(name_of(object), kShards)];
+    RecordHead head = make_record(segment_of(object), id, {}, home, kZeros, kCrcs);
+    head.owner.key.resize(kHeadBytes - head.head_bytes());
+    return file.write(kSegmentHeaderBytes + uint64_t{record} * kRecordBytes,
+                      {Blob::own(encode_record_head(head))});
+  }
+
   Disk& disk_;
   Kv& kv_;
   SegmentFiles files_;
   uint32_t objects_;
+  std::array<PartitionId, kShards> homes_{};
   WriteBatch batch_;
 };
 

@@ -45,7 +45,7 @@ bool read_key_name(std::string_view row, ListedObject& out) {
 
 // The fields of a HeadRow that a listing shows, read off the wire format (field number << 3 | wire
 // type): decoding whole rows is most of a listing's work.
-bool read_listed(std::string_view row, ListedObject& out) {
+bool read_listed(std::string_view row, bool with_owner, ListedObject& out) {
   enum : uint64_t {
     kSize = 2 << 3,
     kEtag = 3 << 3 | 2,
@@ -62,7 +62,9 @@ bool read_listed(std::string_view row, ListedObject& out) {
       case kSize: out.size = r.varint(); continue;
       case kEtag: out.etag = r.bytes(); continue;
       case kModified: out.modified = {static_cast<int64_t>(r.varint())}; continue;
-      case kOwner: out.owner = r.bytes(); continue;
+      case kOwner:
+        if (const std::string_view owner = r.bytes(); with_owner) out.owner = owner;
+        continue;
       case kClass: out.storage_class = r.bytes(); continue;
       case kChecksum:
         if (!read_listed_checksum(r.bytes(), out)) return false;
@@ -200,8 +202,8 @@ Task<Result<ListResult>> list_objects(BucketRows& rows, ListRequest request, Tim
       last = &result.common_prefixes.emplace_back(*key);
     } else {
       ListedObject& object = result.objects.emplace_back();
-      last = &object.key.assign(*key);
-      if (!read_listed(item.row, object))
+      last = &object.key.assign(std::move(item.key)).erase(0, kShardPrefixBytes);
+      if (!read_listed(item.row, request.with_owners, object))
         co_return fail(ErrorCode::kCorrupt, "cannot decode object metadata");
       if (request.with_rows) object.row = std::move(item.row);
     }

@@ -170,7 +170,7 @@ struct ListRequest {
   std::string prefix, delimiter;
   std::string after;    // keys strictly greater than this (marker, start-after, continuation)
   size_t limit = 1000;  // keys and common prefixes together
-  bool with_rows = false;
+  bool with_rows = false, with_owners = true;
 };
 // An object in a listing. Small, because a page has a thousand of them.
 struct ListedObject {

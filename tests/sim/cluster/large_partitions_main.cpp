@@ -31,10 +31,6 @@ struct LargeCluster : ThreeNodes {
     }
   }
 
-  void expect(bool holds, const char* what) {
-    if (!holds && wrong.empty()) wrong = what;
-  }
-
   // Afterwards every node has its cursors, and full scans of the bucket's partitions are counted.
   void fill() {
     CHECK(form());
@@ -115,7 +111,6 @@ struct LargeCluster : ThreeNodes {
 
   std::set<PartitionId> homes;
   size_t scans = 0;
-  std::string wrong;
 };
 
 void clean_restarts_scan_nothing(LargeCluster& c) {

@@ -23,9 +23,6 @@ constexpr Duration kMovedWithin = 30min;
 struct SmallObjects : ThreeNodes {
   explicit SmallObjects(uint64_t seed) : ThreeNodes(seed, Trace::Print::kNothing) {}
 
-  void expect(bool holds, const char* what) {
-    if (!holds && wrong.empty()) wrong = what;
-  }
   void fill(int count, size_t bytes = kBodyBytes) {
     CHECK(form());
     loop.run_for(40s);
@@ -61,6 +58,10 @@ struct SmallObjects : ThreeNodes {
         return false;
     return true;
   }
+  bool has_packed_rows(size_t node) const {
+    const auto& stored = nodes[node]->rows.rows;
+    return !stored.empty() && stored.begin()->first < table_end(TableId::kTemplates);
+  }
   bool is_complete(size_t node) const {
     if (!nodes[node]->serving()) return false;
     const BlockGaps gaps = at(node).storage().blocks().repair().checks().gaps();
@@ -76,8 +77,6 @@ struct SmallObjects : ThreeNodes {
     for (const std::string& path : nodes[node]->host.disk.paths())
       if (path.ends_with(".seg")) nodes[node]->host.disk.cut_file(path, kSegmentHeaderBytes);
   }
-
-  std::string wrong;
 };
 
 void bodies_move_and_are_reclaimed(SmallObjects& c) {
@@ -123,6 +122,7 @@ void an_upgrade_converts_old_bodies(SmallObjects& c) {
     c.loop.run_for(1min);
     EXPECT(c.body_rows(0) == kCount && c.blocks_of(0).empty());  // a rollback is still possible
     EXPECT(c.loop.run(c.at(node).kv().fold()).has_value());
+    EXPECT(!c.has_packed_rows(node));
     c.loop.run(c.nodes[node]->stop());
     c.nodes[node]->release = kMovedBodiesLevel, c.nodes[node]->start();
   }
@@ -132,6 +132,15 @@ void an_upgrade_converts_old_bodies(SmallObjects& c) {
   c.cut_power();
   EXPECT(c.loop.run_until([&] { return c.has_moved(kCount); }, 5min));
   EXPECT(c.reads_all(0, kCount));
+}
+
+void heads_are_packed(SmallObjects& c) {
+  c.fill(100);
+  for (size_t node = 0; node < ThreeNodes::kNodes; ++node)
+    EXPECT(c.loop.run(c.at(node).kv().fold()).has_value() && c.has_packed_rows(node));
+  c.cut_power();
+  EXPECT(c.loop.run_until([&] { return c.is_caught_up(); }, ThreeNodes::kWithin));
+  EXPECT(c.reads_all(0, 100));
 }
 
 void lost_bodies_are_fetched_before_the_node_is_complete(SmallObjects& c) {
@@ -213,6 +222,7 @@ constexpr Scenario kScenarios[] = {
     {"move and reclaim", bodies_move_and_are_reclaimed},
     {"power cut", a_power_cut_during_the_move_loses_nothing},
     {"upgrade", an_upgrade_converts_old_bodies},
+    {"packed heads", heads_are_packed},
     {"lost on one node", lost_bodies_are_fetched_before_the_node_is_complete},
     {"lost on all nodes", a_body_that_all_have_lost_is_an_error},
     {"returning node", a_returning_node_gets_moved_bodies},

@@ -34,6 +34,12 @@ struct ThreeNodes {
     loop.run_until_idle();
   }
 
+  // Keeps the first expectation that has failed.
+  void expect(bool holds, const char* what) {
+    if (!holds && wrong.empty()) wrong = what;
+  }
+  std::string wrong;
+
   // Starts the nodes and creates the bucket.
   bool form() {
     for (auto& node : nodes) node->start();

@@ -101,6 +101,18 @@ TEST_CASE("checkpoint: it matches only with the files that were missing when it 
   EXPECT(t.has(0));
 }
 
+TEST_CASE("checkpoint: a removed segment that returns without its records does not match") {
+  CheckpointedNode t;
+  const std::string first = t.file_of(0);
+  REQUIRE(t.loop.run(t.node.store->index().remove_segment(
+      t.node.store->index().find(BlockNode::at(block(1, 0))).value().value().segment)));
+  t.node.cut_power();
+  const uint64_t size = t.node.host.disk.file_size(first);
+  const auto file = t.loop.run(t.node.host.disk.open(first, Disk::Open::kReadWrite)).value();
+  REQUIRE(t.loop.run(file->write_sync(0, {Blob::own(std::string(size, '\0'))})));
+  EXPECT_FALSE(t.starts_from_checkpoint());
+}
+
 TEST_CASE("checkpoint: a truncated file that the start has not opened is found before any proof") {
   CheckpointedNode t;
   t.node.options.open_files_max = 0;

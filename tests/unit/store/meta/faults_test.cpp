@@ -175,6 +175,29 @@ TEST_CASE("a store whose full disk cannot take the replayed rows starts, and fol
   EXPECT(std::cmp_equal(t.rows.rows.size(), rows));
 }
 
+TEST_CASE("replayed rows postpone the first fold after a start") {
+  SimKv t(5);
+  t.options.folds_later = true;
+  int next = 0;
+  const auto write_kibibytes = [&](int count) {
+    for (; count > 0; --count)
+      REQUIRE(t.loop.run(t.kv->write(one_put(std::to_string(next++), std::string(820, 'v')))));
+    t.loop.run_for(std::chrono::seconds(1));
+  };
+  REQUIRE(t.start().has_value());
+  write_kibibytes(10);
+  t.host.disk.crash();
+  t.stop();
+  t.options.fold_bytes = 8 * kKiB;
+  REQUIRE(t.start().has_value());
+  write_kibibytes(4);
+  EXPECT(t.rows.rows.empty());
+  write_kibibytes(3);
+  EXPECT(t.rows.rows.size() >= 16);
+  write_kibibytes(9);
+  EXPECT(t.rows.rows.size() >= 24);
+}
+
 TEST_CASE("a store folds when it becomes idle, unless it has few rows to fold") {
   SimKv t(5);
   t.options.folds_later = true;

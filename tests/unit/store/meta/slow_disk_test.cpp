@@ -108,6 +108,34 @@ struct ColdKv : SimKv {
 
 }  // namespace
 
+TEST_CASE("the scan of one unfolded row does not read the disk") {
+  ColdKv t;
+  const std::string key = "row150", end = key + '\0';
+  const auto scan = [&] { (void)t.kv->scan(key, end); };
+  EXPECT_FALSE(t.kv->is_loaded(scan));
+  REQUIRE(t.loop.run(t.kv->write(one_put(key, "new"))).has_value());
+  EXPECT(t.kv->is_loaded(scan));
+  const auto row = t.kv->scan(key, end);
+  REQUIRE(row->valid());
+  EXPECT(row->value() == "new");
+  row->next();
+  EXPECT_FALSE(row->valid());
+}
+
+TEST_CASE("a cold scan reads ahead only up to its end") {
+  ColdLmdb t(false);
+  const auto first = t.all.lower_bound("key-5");
+  const std::string end = std::next(first, 60)->first, beyond = std::next(first, 250)->first;
+  t.load([&] {
+    const auto cursor = t.lmdb->cursor();
+    cursor->expect_end(end);
+    for (cursor->seek(first->first); cursor->valid() && cursor->key() < end;) cursor->next();
+  });
+  const size_t loads = t.loads;
+  t.load([&] { (void)t.lmdb->get(beyond); });
+  EXPECT((t.loads > loads || !t.evicts));
+}
+
 TEST_CASE("look-ups of cold pages fail without a read, and are right once the pages are loaded") {
   for (const bool check_as_read : {false, true}) {
     CAPTURE(check_as_read);
