@@ -289,8 +289,8 @@ Task<Status> SegmentRecovery::scan(uint64_t id, File& file) {
       segment.used == 0 && decode_segment_header(header.view()).value_or(0) != id;
   if (is_foreign)
     log_warn("ignoring {}: the segment header does not match the file name", files_.path(id));
-  // As in is_counted(), but the index may name blocks whose records are destroyed.
-  if (without_row_.contains(id) && (is_foreign || holes > 0)) matches_ = false;
+  // As in is_counted(), but without records to tell which blocks the index still names here.
+  if (without_row_.contains(id) && is_foreign) matches_ = false;
   Status cut;
   if (!is_foreign) cut = co_await file.truncate(segment.end);
   if (!cut)

@@ -2,12 +2,14 @@
 
 #include <fmt/format.h>
 
+#include "base/core/codec.h"
 #include "base/core/human.h"
 #include "base/core/log.h"
 #include "base/core/seeded_bug.h"
 #include "gossip/ring/columns.h"
 #include "store/block/block_loads.h"
 #include "store/block/block_rows.h"
+#include "store/meta/node_rows.h"
 #include "store/meta/range_scan.h"
 #include "store/quorum/replicas.h"
 
@@ -25,6 +27,16 @@ constexpr size_t kErasureBlocksAtOnce = 1024;
 constexpr size_t kPreparedMax = 256;
 constexpr uint64_t kPreparedBytesMax = 128 * kMiB;
 constexpr size_t kCodingHintsMax = 1024;
+
+constexpr std::string_view kCodableRow = "codable-bytes";
+
+void save_codable_bytes(Kv& kv, uint64_t bytes) {
+  std::string value;
+  Writer(value).u64(bytes);
+  WriteBatch batch;
+  batch.put(node_row_key(kCodableRow), std::move(value));
+  (void)kv.write_unlogged(std::move(batch));
+}
 
 void take_off(uint64_t& bytes, uint64_t some) { bytes -= std::min(bytes, some); }
 
@@ -100,11 +112,6 @@ JobProgress ErasureService::progress() const {
 }
 
 Job ErasureService::job() {
-  // A count reads the whole block index, which must not slow down the recovery from a power cut.
-  if (classes_.of_any() == StorageProfile() && !deps_.blocks.coverage().is_possible()) {
-    const std::chrono::seconds delay(deps_.blocks.segments().index().live_bytes() / kMiB);
-    next_pass_ = deps_.runtime.clock.after(std::min<Duration>(delay, kFirstIdleCountWithin));
-  }
   Job job;
   job.name = "classes";
   job.pass = [this](Scope&) { return pass(); };
@@ -135,12 +142,27 @@ Task<Status> ErasureService::count_and_work() {
   any_ = classes_.of_any();
   next_pass_ =
       began + deps_.pause * (any_ == StorageProfile() ? kIdlePausesPerCount / kPausesPerCount : 1);
+  const bool is_first = counted_.empty();
+  const uint64_t codable_before = figures().codable_bytes;
   // The first layout with columns comes a moment after the first class is coded.
   if (any_.coded && !deps_.blocks.coverage().is_possible()) next_pass_ = began + kErasureLookEvery;
   counted_.resize(deps_.topology.layout()->current.partitions());
+  // A count reads the whole block index. An estimate is not worth that after every power cut.
+  if (is_first && any_ == StorageProfile() && !deps_.blocks.coverage().is_possible()) {
+    const auto saved =
+        co_await deps_.kv.read([this] { return deps_.kv.get(node_row_key(kCodableRow)); });
+    const std::chrono::seconds delay(deps_.blocks.segments().index().live_bytes() / kMiB);
+    if (saved && *saved && delay.count() > 0) {
+      counted_.front().codable_bytes = Reader((*saved)->bytes).u64();
+      next_pass_ = began + std::min<Duration>(delay, kFirstIdleCountWithin);
+      co_return Status();
+    }
+  }
   for (PartitionId home = 0; home < counted_.size(); ++home) {
     CO_TRY_STATUS(note(co_await visit(home, false)));
   }
+  if (const uint64_t codable = figures().codable_bytes; is_first || codable != codable_before)
+    save_codable_bytes(deps_.kv, codable);
   co_await copies_.tell();
   const int pauses = any_ == StorageProfile() ? kIdlePausesPerCount : kPausesPerCount;
   next_pass_ = std::max(next_pass_, began + pauses * (deps_.runtime.clock.now() - began));

@@ -1,6 +1,6 @@
 // MemTable: what the journal holds and LMDB does not yet, ordered by key. An erased key stays as a
 // row without value, since LMDB may still have it. One active table takes writes; the one being
-// folded is immutable and may be read by the writer thread at the same time.
+// folded is packed first, and is immutable from then on, because the writer thread reads it.
 #pragma once
 
 #include <algorithm>

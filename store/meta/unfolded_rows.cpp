@@ -118,8 +118,10 @@ void UnfoldedRows::start_fold_if_due() {
   if (running_ || durability_.failed()) return;
   // Then the files that a fold releases must serve again: a put leaves the last spare alone.
   const bool no_more_files = upkeep_.no_space() || !files_.wants_spare();
-  const size_t table_limit = options_.fold_bytes + std::min(replayed_bytes_, options_.fold_bytes);
-  const uint64_t journal_limit = options_.journal_file_bytes * (replayed_bytes_ > 0 ? 7 : 5) / 2;
+  // On a nearly full disk, deferred writes are refused before the tables reach that size.
+  const size_t postponed = replayed_bytes_ > 0 && target_.roomy() ? replayed_bytes_ : 0;
+  const size_t table_limit = options_.fold_bytes + std::min(postponed, options_.fold_bytes);
+  const uint64_t journal_limit = options_.journal_file_bytes * (postponed > 0 ? 7 : 5) / 2;
   bool due = folding_ ? runtime_.clock.now() >= retry_at_
                       : active_->bytes() >= table_limit ||
                             (no_more_files && files_.spares() <= 1 &&

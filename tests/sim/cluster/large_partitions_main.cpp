@@ -10,6 +10,7 @@
 #include "base/core/log.h"
 #include "base/core/seeded_bug.h"
 #include "store/block/block_rows.h"
+#include "store/erasure/service.h"
 #include "store/sync/due_time.h"
 #include "tests/sim/cluster/three_nodes.h"
 
@@ -181,6 +182,24 @@ void power_cuts_scan_nothing(LargeCluster& c) {
     EXPECT(c.heads(2) == c.heads(0) && c.heads(1) == c.heads(0));
     EXPECT(c.scans == 0 && c.segments(2).watch().uses_checkpoint());
   }
+}
+
+void a_restart_postpones_the_coding_estimate(LargeCluster& c) {
+  const auto codable = [&c] { return c.at(2).storage().erasure().figures().codable_bytes; };
+  c.nodes[2]->erasure_pause = 1h;
+  CHECK(c.form());
+  c.put_range(0, 20, 2 * kMiB + 100);
+  c.loop.run_for(20s);
+  EXPECT(codable() == 0 && c.loop.run(c.at(2).kv().fold()).has_value());
+  c.nodes[2]->crash(SimNode::Crash::kPower), c.nodes[2]->start();
+  c.loop.run_for(30s);
+  EXPECT(c.nodes[2]->serving() && codable() == 0);
+  c.loop.run_for(60s);
+  const uint64_t counted = codable();
+  EXPECT(counted > 0 && c.loop.run(c.at(2).kv().fold()).has_value());
+  c.nodes[2]->crash(SimNode::Crash::kPower), c.nodes[2]->start();
+  c.loop.run_for(30s);
+  EXPECT(c.nodes[2]->serving() && codable() == counted);
 }
 
 // No comparison would meet these rows again, because the cursors have passed them.
@@ -413,6 +432,7 @@ constexpr Scenario kScenarios[] = {
     {"missed writes", missed_writes_arrive_before_healthy, "changelog-blocks-unchecked"},
     {"block out of reach", a_block_out_of_reach_is_not_healthy},
     {"power cuts", power_cuts_scan_nothing, "changelog-replay-unlogged"},
+    {"coding estimate", a_restart_postpones_the_coding_estimate},
     {"committed flags", a_power_cut_keeps_the_committed_flags, "checkpoint-marks-lost"},
     {"lacking at the cut", a_lacking_partition_is_not_inherited, "checkpoint-keeps-incomplete"},
     {"older metadata", older_metadata_replays_the_logs},

@@ -104,8 +104,10 @@ TEST_CASE("checkpoint: it matches only with the files that were missing when it 
 TEST_CASE("checkpoint: a removed segment that returns without its records does not match") {
   CheckpointedNode t;
   const std::string first = t.file_of(0);
-  REQUIRE(t.loop.run(t.node.store->index().remove_segment(
-      t.node.store->index().find(BlockNode::at(block(1, 0))).value().value().segment)));
+  const BlockPlace place = t.node.store->index().find(BlockNode::at(block(1, 0))).value().value();
+  WriteBatch removal;
+  removal.erase(SegmentFiles::row_key(place.segment));
+  REQUIRE(t.loop.run(t.node.kv->write(std::move(removal))));
   t.node.cut_power();
   const uint64_t size = t.node.host.disk.file_size(first);
   const auto file = t.loop.run(t.node.host.disk.open(first, Disk::Open::kReadWrite)).value();
