@@ -194,7 +194,8 @@ Task<Status> Reclaimer::settle(Garbage garbage) {
     ++progress_.reclaimed;
   }
   batch.use_reserve();
-  co_return co_await kv_.write(std::move(batch));
+  // After a crash the row is settled again, which costs less than a flush for each.
+  co_return kv_.write_deferred(std::move(batch));
 }
 
 Task<Result<Reclaimer::Verdict>> Reclaimer::judge_head(rows::GarbageRow garbage,
