@@ -225,6 +225,9 @@ std::vector<Problem> release_problems(const Cluster& cluster) {
 std::vector<Problem> candidate_problems(Cluster& cluster) {
   std::vector<Problem> problems;
   for (const Candidate& candidate : cluster.planner().candidates()) {
+    const NodeId& id = candidate.gossip.id;
+    // The problem `self-healing` describes such a node.
+    if (cluster.layout()->is_evicted(id) && cluster.layout()->has_departed(id)) continue;
     const std::string& name = candidate.gossip.meta.name;
     Problem problem;
     problem.kind = "no-member", problem.severity = Severity::kNote, problem.node = name;

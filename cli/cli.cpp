@@ -211,9 +211,9 @@ void add_all_commands(Command root, CLI::App& app, ServeNode serve,
   for (auto add : {add_status_command, add_trace_command, add_who_command, add_doctor_command,
                    add_bench_command})
     add(under(kWatch));
-  for (auto add :
-       {add_reload_command, add_node_commands, add_repair_commands, add_meta_commands,
-        add_layout_commands, add_recover_command, add_secret_commands, add_local_reads_commands})
+  for (auto add : {add_reload_command, add_node_commands, add_repair_commands, add_meta_commands,
+                   add_layout_commands, add_self_healing_commands, add_recover_command,
+                   add_secret_commands, add_local_reads_commands})
     add(under(kNodes));
   for (auto add : {add_key_commands, add_bucket_commands, add_class_commands, add_kms_commands,
                    add_user_commands, add_access_commands, add_sso_commands})

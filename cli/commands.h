@@ -18,6 +18,7 @@ void add_node_commands(Command root);
 void add_repair_commands(Command root);
 void add_meta_commands(Command root);
 void add_layout_commands(Command root);
+void add_self_healing_commands(Command root);
 void add_recover_command(Command root);
 void add_secret_commands(Command root);
 void add_key_commands(Command root);

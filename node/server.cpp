@@ -373,7 +373,7 @@ Task<void> Server::serve_when_ready() {
   user_names_.emplace(storage_->accounts().users(), storage_->accounts().iam());
   const ServerStage stage{
       storage_->object_stage(), admin_->registry(), bootstrap_, has_founded_, jobs_, scope_};
-  add_store_admin(stage, admin_->health(), *storage_, *user_names_, *s3_);
+  add_store_admin(stage, admin_->health(), *cluster_, *storage_, *user_names_, *s3_);
   for (const auto& feature : storage_->features()) {
     if (serving) serving = co_await feature->prepare_serving(stage);
     if (scope_.stop_requested()) co_return;

@@ -35,6 +35,7 @@ class StorageMover final : public DataMover {
   Task<Status> purge_rows(PartitionId partition) override;
   Task<Status> purge_blocks(PartitionId partition, TimePoint deadline) override;
   bool wants_columns() const override { return classes_.of_any().coded; }
+  SelfHealingSetting self_healing() const override { return self_healing_setting(control_); }
   Task<Result<PartitionSizes>> sizes() override;
   uint64_t losses(PartitionId partition) const override {
     return blocks_.checks().losses(partition).blocks + probe_.findings();

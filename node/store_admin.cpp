@@ -7,6 +7,7 @@
 #include "admin/metrics.h"
 #include "admin/policies_api.h"
 #include "admin/revocation_api.h"
+#include "admin/self_healing_api.h"
 #include "admin/sso_api.h"
 #include "admin/sso_login.h"
 #include "admin/users_api.h"
@@ -15,8 +16,8 @@
 
 namespace covey {
 
-void add_store_admin(const ServerStage& node, const HealthWatch& health, Storage& storage,
-                     UserNames& names, S3Endpoint& s3) {
+void add_store_admin(const ServerStage& node, const HealthWatch& health, const Cluster& cluster,
+                     Storage& storage, UserNames& names, S3Endpoint& s3) {
   AdminRegistry& parts = node.admin;
   ObjectLayer& objects = storage.objects();
   ObjectStore& store = objects.store();
@@ -32,6 +33,7 @@ void add_store_admin(const ServerStage& node, const HealthWatch& health, Storage
   parts.make<EncryptionApi>(core, store, objects.rewrapper());
   parts.make<ClassesApi>(core, storage.erasure().classes());
   parts.make<LocalReadsApi>(core, storage.rows().registers().local_reads());
+  parts.make<SelfHealingApi>(core, cluster);
   parts.make<SsoApi>(core);
   parts.make<SsoLogin>(core, s3.web(), s3.oidc());
 

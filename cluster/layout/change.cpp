@@ -230,13 +230,28 @@ ChangeVerdict judge_change(const ChangeInput& in) {
   return out;
 }
 
+namespace {
+
+LayoutState ended_with(LayoutState joint, Layout layout) {
+  joint.epoch += 1;
+  joint.current = std::move(layout);
+  joint.next.reset();
+  for (const Member& member : joint.current.members) {
+    std::erase(joint.departed, member.id);
+    std::erase_if(joint.evicted, [&](const EvictedNode& node) {
+      return node.id == member.id || node.name == member.name;
+    });
+  }
+  return joint;
+}
+
+}  // namespace
+
+LayoutState completed(const LayoutState& joint) { return ended_with(joint, *joint.next); }
+
 LayoutState reverted(const LayoutState& joint) {
-  LayoutState last = joint;
-  last.epoch = joint.epoch + 1;
+  LayoutState last = ended_with(joint, joint.current);
   last.current.version = joint.next->version + 1;
-  last.next.reset();
-  std::erase_if(last.departed,
-                [&](const NodeId& node) { return joint.current.find(node) != nullptr; });
   return last;
 }
 

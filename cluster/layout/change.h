@@ -89,6 +89,8 @@ ChangeVerdict judge_change(const ChangeInput& input);
 
 // The state that follows `joint` if its change is reverted.
 LayoutState reverted(const LayoutState& joint);
+// The state after the change has succeeded. REQUIRES: it is joint.
+LayoutState completed(const LayoutState& joint);
 // Whether the change brings back lost copies: those of a recovery, or of a member that `is_lost`.
 bool restores_copies(const LayoutState& joint, const std::function<bool(const NodeId&)>& is_lost);
 

@@ -31,6 +31,7 @@ Cluster::Cluster(ClusterOptions options, Runtime runtime, Kv& kv, Peers& peers,
               changes_),
       recovery_(runtime, layouts_, calls_, gossip_, roster_, standing_, changes_, options_.doubts),
       mover_(runtime, kv, *this, options_.rows_within),
+      self_healing_({runtime.clock, layouts_, calls_, gossip_, planner_, mover_}),
       slow_disks_(runtime.clock, peers, *this, options_.disk_waits) {
   layouts_.knows_level(options_.meta.level);
   peers.serve(PeerService::kLayout, layouts_);
@@ -129,6 +130,7 @@ Task<void> Cluster::step() {
   standing_.announce();
   if (!standing_.retired().empty()) co_return;
   mover_.wake();
+  self_healing_.measure_outages();
   if (options_.may_vote && !options_.may_vote()) co_return;
   if (changes_.busy() || !roster_.leads()) co_return;
   if (layouts_.state()->joint()) {
@@ -137,6 +139,7 @@ Task<void> Cluster::step() {
   } else if (options_.auto_layout) {
     co_await planner_.begin_when_settled();
   }
+  if (!changes_.busy()) co_await self_healing_.act();
   if (!changes_.busy()) co_await levels_.look();
   if (!changes_.busy() && mover_.data().wants_columns()) co_await levels_.add_columns();
 }
@@ -236,6 +239,7 @@ Task<Result<std::string>> Cluster::report(LayoutAsk ask, std::string value) {
     if (heard) mover_.hear(*heard);
     co_return encode(mover_.report());
   }
+  if (ask == LayoutAsk::kLeaving) co_return std::to_string(mover_.leaving());
   CO_TRY(const PartitionSizes sizes, co_await mover_.data().sizes());
   co_return encode(sizes);
 }

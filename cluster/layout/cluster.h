@@ -32,6 +32,7 @@
 #include "cluster/layout/mover.h"
 #include "cluster/layout/other_clusters.h"
 #include "cluster/layout/recover.h"
+#include "cluster/layout/self_healing.h"
 #include "cluster/layout/slow_disks.h"
 
 namespace covey {
@@ -104,6 +105,7 @@ class Cluster final : public GossipTopology {
   LayoutPlanner& planner() { return planner_; }
   ChangeLeader& leader() { return leader_; }
   Recovery& recovery() { return recovery_; }
+  const SelfHealing& self_healing() const { return self_healing_; }
 
  private:
   Task<void> run();
@@ -131,6 +133,7 @@ class Cluster final : public GossipTopology {
   LevelRise levels_;
   Recovery recovery_;
   Mover mover_;
+  SelfHealing self_healing_;
   SlowDisks slow_disks_;
 };
 

@@ -11,6 +11,7 @@
 #include "base/core/ids.h"
 #include "base/core/result.h"
 #include "cluster/layout/partition_sizes.h"
+#include "store/table/self_healing_setting.h"
 
 namespace covey {
 
@@ -38,6 +39,8 @@ class DataMover {
 
   // Whether objects are to be coded, so that the layout needs columns (gossip/ring/columns.h).
   virtual bool wants_columns() const { return false; }
+  // This node's copy, which is current after catch_up_control().
+  virtual SelfHealingSetting self_healing() const = 0;
 
   virtual Task<Result<PartitionSizes>> sizes() = 0;
   // Rises whenever this node may have lost blocks of the partition. 0: none since its start.

@@ -38,7 +38,7 @@ class LayoutCalls {
     std::vector<NodeId> silent;
   };
   Task<Emptiness> ask_empty(std::vector<NodeId> nodes, std::string own);
-  // kReport or kSizes: what each node that has adopted the state answers.
+  // kReport, kSizes or kLeaving: what each node that has adopted the state answers.
   struct Detail {
     NodeId from;
     std::string detail;

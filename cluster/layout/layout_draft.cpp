@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/core/human.h"
+#include "base/core/seeded_bug.h"
 #include "cluster/layout/change.h"
 #include "gossip/ring/arbiters.h"
 #include "gossip/ring/bucket_copies.h"
@@ -23,7 +24,7 @@ bool differs(uint64_t a, uint64_t b) {
 }
 
 void depart(std::vector<NodeId>& departed, const NodeId& node) {
-  departed.push_back(node);
+  if (!has_node(departed, node)) departed.push_back(node);
   if (departed.size() > kDepartedMax) departed.erase(departed.begin());
 }
 
@@ -34,7 +35,7 @@ bool is_listed(const LayoutState& state, const MemberView& node) {
 }
 
 LayoutDraft unchanged(const LayoutState& state) {
-  return {state.current.members, state.departed, state.gateways, {}, 0};
+  return {state.current.members, state.departed, state.gateways, state.evicted, {}, 0};
 }
 
 void add_gateway(LayoutDraft& draft, const MemberView& node) {
@@ -222,7 +223,8 @@ bool LayoutDrafts::is_optional(const LayoutState& joint) const {
   return !restores_copies(joint, [this](const NodeId& node) { return gossip_.silent(node); });
 }
 
-Status LayoutDrafts::remove_named(LayoutDraft& draft, const std::string& name) const {
+Status LayoutDrafts::remove_named(LayoutDraft& draft, const std::string& name,
+                                  bool automatic) const {
   TRY(NamedNode meant, roster_.find(name, Meant::kMember));
   if (std::erase_if(draft.gateways, [&](const GatewayNode& one) { return one.id == meant.id; }) >
       0) {
@@ -232,15 +234,24 @@ Status LayoutDrafts::remove_named(LayoutDraft& draft, const std::string& name) c
   }
   auto at = std::find_if(draft.members.begin(), draft.members.end(),
                          [&](const Member& m) { return m.id == meant.id; });
-  if (at == draft.members.end())
+  const bool was_evicted =
+      !automatic && std::erase(draft.evicted, EvictedNode{meant.id, meant.name}) > 0;
+  if (at == draft.members.end() && !was_evicted)
     return fail(ErrorCode::kInvalid, meant.name + " is not a member; see `covey node list`");
-  draft.what.push_back(at->name + " leaves");
-  depart(draft.departed, at->id);
+  depart(draft.departed, meant.id);
+  if (was_evicted) {
+    draft.what.push_back(meant.name + " will not rejoin automatically");
+    return {};
+  }
+  draft.what.push_back(at->name + (automatic ? " is removed by self-healing" : " leaves"));
+  if (automatic || SEEDED_BUG("healing-undoes-removal"))
+    draft.evicted.push_back({at->id, at->name});
+  if (draft.evicted.size() > kEvictedMax) draft.evicted.erase(draft.evicted.begin());
   draft.members.erase(at);
   return {};
 }
 
-Status LayoutDrafts::add_named(LayoutDraft& draft, const std::string& name) const {
+Status LayoutDrafts::add_named(LayoutDraft& draft, const std::string& name, bool automatic) const {
   std::vector<MemberView> fresh = roster_.new_nodes();
   TRY(NamedNode meant, roster_.find(name, Meant::kNoMember));
   auto at = std::find_if(fresh.begin(), fresh.end(),
@@ -249,9 +260,11 @@ Status LayoutDrafts::add_named(LayoutDraft& draft, const std::string& name) cons
     return fail(ErrorCode::kInvalid, meant.name + " is a member already; see `covey node list`");
   if (is_listed(*layouts_.state(), *at))
     return fail(ErrorCode::kInvalid, meant.name + " is a gateway already; see `covey node list`");
+  if (automatic && !layouts_.state()->is_evicted(at->id))
+    return fail(ErrorCode::kConflict, meant.name + " was removed with `covey node remove`");
   std::erase(draft.departed, at->id);
   size_t lines = draft.what.size();
-  add_node(draft, *at, true);
+  add_node(draft, *at, !automatic);
   if (draft.what.size() > lines) return {};
   return fail(ErrorCode::kInvalid,
               at->meta.level < layouts_.state()->level || at->meta.role != NodeRole::kData
@@ -278,16 +291,17 @@ Result<LayoutDraft> LayoutDrafts::draft(const LayoutEdit& wish, bool busy) const
       fail(ErrorCode::kConflict,
            "a layout change is in progress; try again when it has finished (see `covey status`)");
   const bool is_empty = wish.remove.empty() && wish.add.empty();
-  if (state->joint() ? is_empty || !is_optional(*state) || !only_restores(wish) : busy)
+  if (state->joint() ? is_empty || wish.automatic || !is_optional(*state) || !only_restores(wish)
+                     : busy)
     return under_way;
   if (is_empty) return news(true);
   LayoutDraft draft = unchanged(state->joint() ? reverted(*state) : *state);
   for (const std::string& name : wish.remove) {
-    TRY_STATUS(remove_named(draft, name));
+    TRY_STATUS(remove_named(draft, name, wish.automatic));
   }
   if (closed() && !wish.add.empty()) return fail(ErrorCode::kConflict, kClosedText);
   for (const std::string& name : wish.add) {
-    TRY_STATUS(add_named(draft, name));
+    TRY_STATUS(add_named(draft, name, wish.automatic));
   }
   // With too few nodes left the wish restores nothing, and the change under way may be what does.
   if (state->joint() && (draft.members.size() < state->current.copies ||
@@ -329,6 +343,7 @@ Result<LayoutState> LayoutDrafts::joint_of(LayoutDraft& draft, std::vector<uint6
   joint.epoch += 1;
   joint.departed = draft.departed;
   joint.gateways = draft.gateways;
+  joint.evicted = draft.evicted;
   std::erase_if(joint.gateways, [&](const GatewayNode& gateway) {
     return std::ranges::count(draft.members, gateway.id, &Member::id) > 0;
   });
@@ -340,9 +355,9 @@ Result<LayoutState> LayoutDrafts::joint_of(LayoutDraft& draft, std::vector<uint6
   if (joint.next->members != joint.current.members || joint.current.short_of_copies() > 0 ||
       lacks_bucket_copies(joint) || balanced)
     return joint;
-  if (joint.gateways == layouts_.state()->gateways)
+  if (joint.gateways == layouts_.state()->gateways && joint.evicted == layouts_.state()->evicted)
     return fail(ErrorCode::kInvalid, "there is nothing to change; see `covey node list`");
-  joint.next = joint.current;  // nothing moves for a gateway
+  joint.next = joint.current;  // nothing moves for nodes that are not members
   ++joint.next->version;
   return joint;
 }

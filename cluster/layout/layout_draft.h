@@ -23,6 +23,7 @@ struct LayoutDraft {
   std::vector<Member> members;
   std::vector<NodeId> departed;
   std::vector<GatewayNode> gateways;
+  std::vector<EvictedNode> evicted;
   std::vector<std::string> what;  // one line per member that comes, goes or changes
   size_t heirs = 0;         // lines of `what` about nodes that take the place of one that is gone
   bool rebalances = false;  // an operator asks for balance, even if nothing else moves
@@ -38,6 +39,8 @@ struct LayoutEdit {
   std::vector<std::string> remove;  // members to take out, by name or id
   std::vector<std::string> add;     // nodes that were taken out and may come back
   bool accepted = false;            // the operator agrees to what LayoutPlan::dangers says
+  // Requested by self-healing: a removed node may rejoin, and only such a node is added.
+  bool automatic = false;
 };
 
 // A node that is no member yet.
@@ -106,8 +109,8 @@ class LayoutDrafts {
   bool only_restores(const LayoutEdit& wish) const;
   void add_new_nodes(LayoutDraft& draft, bool asked, bool only_heirs) const;
   std::string why_role_waits(const LayoutDraft& draft, const MemberView& node, bool asked) const;
-  Status remove_named(LayoutDraft& draft, const std::string& name) const;
-  Status add_named(LayoutDraft& draft, const std::string& name) const;
+  Status remove_named(LayoutDraft& draft, const std::string& name, bool automatic) const;
+  Status add_named(LayoutDraft& draft, const std::string& name, bool automatic) const;
   std::string why_waiting(const MemberView& node, const std::string& otherwise) const;
 
   Settings settings_;

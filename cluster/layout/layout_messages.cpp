@@ -44,7 +44,7 @@ Result<LayoutRequest> decode_layout_request(std::string_view bytes) {
   request.base = r.bytes();
   request.ballot = read_layout_ballot(r);
   request.value = r.bytes();
-  if (!r.done() || ask < 1 || ask > 7) return fail(ErrorCode::kInvalid, "malformed layout request");
+  if (!r.done() || ask < 1 || ask > 8) return fail(ErrorCode::kInvalid, "malformed layout request");
   return request;
 }
 

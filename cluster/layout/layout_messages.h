@@ -24,6 +24,7 @@ enum class LayoutAsk : uint8_t {
   kEmpty = 5,    // adopt base; are you without any data? (joint: were you, then?)
   kReport = 6,   // adopt base; value: the leader's ChangeView; reply: a NodeReport
   kSizes = 7,    // how much have you of each partition? Reply: PartitionSizes
+  kLeaving = 8,  // adopt base; reply: Mover::leaving() in decimal. From kSelfHealingLevel on
 };
 struct LayoutRequest {
   LayoutAsk ask = LayoutAsk::kGet;
@@ -42,7 +43,7 @@ struct LayoutReply {
   std::string state;
   LayoutBallot ballot;
   bool flag = false;
-  std::string detail;  // of kReport and kSizes
+  std::string detail;  // of kReport, kSizes and kLeaving
 };
 
 std::string encode(const LayoutRequest& request);

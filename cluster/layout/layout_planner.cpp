@@ -6,6 +6,7 @@
 
 #include "base/core/human.h"
 #include "base/core/log.h"
+#include "base/core/seeded_bug.h"
 #include "gossip/ring/arbiters.h"
 #include "gossip/ring/columns.h"
 
@@ -208,6 +209,9 @@ Task<Status> LayoutPlanner::begin(LayoutState joint, std::vector<std::string> wh
 
 Task<Status> LayoutPlanner::apply(LayoutEdit wish) {
   CO_TRY(LayoutDraft wanted, drafts_.draft(wish, changes_.busy()));
+  if (wish.automatic && !SEEDED_BUG("healing-trusts-gossip")) {
+    CO_TRY_STATUS(co_await reach_joiners(wanted));
+  }
   const SizesByNode sizes = co_await ask_sizes(std::move(wanted));
   CO_TRY(LayoutPlan planned, plan_with(wish, sizes, changes_.busy()));
   if (!planned.problems.empty()) co_return fail(ErrorCode::kUnavailable, planned.problems.front());
@@ -286,6 +290,14 @@ Result<LayoutPlan> LayoutPlanner::plan_with(const LayoutEdit& wish, const SizesB
       plan.dangers.push_back(
           "arbiter " + member.name +
           " would store all objects, because fewer than two data nodes would remain");
+  if (wish.automatic && !wish.remove.empty()) {
+    // A missing answer would make the data look smaller than it is.
+    for (const Member& member : joint.next->members)
+      if (!sizes.contains(member.id))
+        plan.problems.push_back("node " + member.name + " is not responding");
+    plan.problems.insert(plan.problems.end(), plan.dangers.begin(), plan.dangers.end());
+    if (SEEDED_BUG("healing-ignores-limits")) plan.problems = plan.dangers = {};
+  }
   plan.joint = std::move(joint);
   return plan;
 }

@@ -114,7 +114,7 @@ Task<Result<PeerMessage>> LayoutRegister::serve(NodeId from, PeerMessage request
   turn_.release();
   if (!reply) co_return tl::unexpected<Error>(std::move(reply).error());
   // Outside the turn, since it may take a while: nobody's vote waits for it.
-  bool report = ask == LayoutAsk::kReport || ask == LayoutAsk::kSizes;
+  bool report = ask == LayoutAsk::kReport || ask == LayoutAsk::kSizes || ask == LayoutAsk::kLeaving;
   if (report && reporter_ && reply->state == base) {
     CO_TRY(reply->detail, co_await reporter_(ask, std::move(value)));
   }

@@ -178,6 +178,11 @@ std::string ChangeLeader::why_take_back(const ChangeVerdict& verdict) {
   TimePoint now = uses_.clock.now();
   if (verdict.cannot_finish > 0 && now - change_.no_quorum_since >= kNoQuorumMax)
     return "too few nodes in the new layout are online to accept writes";
+  // It still has its data, so this is cheaper than moving everything away and back.
+  for (const EvictedNode& node : state.evicted)
+    if (state.current.find(node.id) && uses_.gossip.alive(node.id) &&
+        !change_.unconfirmed.contains(node.id) && !SEEDED_BUG("healing-ignores-return"))
+      return "node " + node.name + " is online again";
   if (uses_.planner.is_optional(state)) {
     if (uses_.planner.has_heir()) return kRestoringGoesFirst;
     // Beside a member that is down, a full node leaves the new layout no quorum for uploads.
@@ -204,10 +209,8 @@ std::string ChangeLeader::why_take_back(const ChangeVerdict& verdict) {
 Task<Status> ChangeLeader::end_joint(bool complete) {
   LayoutState base = *uses_.layouts.state();
   if (!base.joint()) co_return Status();
-  LayoutState last = reverted(base);
-  if (complete) {
-    last.current = *base.next, last.departed = base.departed;
-  } else {
+  LayoutState last = complete ? completed(base) : reverted(base);
+  if (!complete) {
     std::vector<NodeId> joiners;
     for (const Member& member : base.next->members)
       if (!base.current.find(member.id)) joiners.push_back(member.id);

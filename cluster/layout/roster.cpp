@@ -1,5 +1,6 @@
 #include "cluster/layout/roster.h"
 
+#include <algorithm>
 #include <set>
 
 namespace covey {
@@ -69,8 +70,12 @@ Result<NamedNode> Roster::find(const std::string& name, Meant meant) const {
     in.push_back(
         {state->gateways[i].id, state->gateways[i].name, known ? known->meta.rpc.host : ""});
   }
+  // An evicted node can be removed permanently, even while it is offline.
+  for (size_t i = 0; state && meant == Meant::kMember && i < state->evicted.size(); ++i)
+    if (state->member(state->evicted[i].id) == nullptr)
+      in.push_back({state->evicted[i].id, state->evicted[i].name, ""});
   for (const MemberView& node : new_nodes())
-    if (state->gateway(node.id) == nullptr)
+    if (std::ranges::count(in, node.id, &NamedNode::id) == 0)
       out.push_back({node.id, node.meta.name, node.meta.rpc.host});
   std::vector<NamedNode> all = in;
   all.insert(all.end(), out.begin(), out.end());

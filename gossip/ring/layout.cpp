@@ -72,6 +72,10 @@ bool LayoutState::recovers(const LayoutState& old, const NodeId& node) const {
 
 bool LayoutState::has_departed(const NodeId& node) const { return has_node(departed, node); }
 
+bool LayoutState::is_evicted(const NodeId& node) const {
+  return std::ranges::count(evicted, node, &EvictedNode::id) > 0;
+}
+
 const Member* LayoutState::member(const NodeId& node) const {
   const Member* now = current.find(node);
   return now != nullptr || !next ? now : next->find(node);

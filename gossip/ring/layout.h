@@ -33,6 +33,14 @@ struct GatewayNode {
 };
 inline constexpr size_t kGatewaysMax = 64;
 
+// A node that self-healing removed. Its name is kept for `covey node remove`.
+struct EvictedNode {
+  NodeId id;
+  std::string name;
+  bool operator==(const EvictedNode&) const = default;
+};
+inline constexpr size_t kEvictedMax = 64;
+
 // One complete assignment. Immutable once made.
 struct Layout {
   uint64_t version = 0;
@@ -81,14 +89,15 @@ struct LayoutState {
   uint32_t level = 1;
   Layout current;
   std::optional<Layout> next;
-  // Nodes that an operator removed, and replaced nodes, the newest last. They do not join again by
-  // themselves.
+  // Removed and replaced nodes, the newest last. Only those in `evicted` rejoin automatically.
   std::vector<NodeId> departed;
   // The oldest first; empty unless the cluster was recovered. `lost`: the nodes that were given up
   // in a recovery, the newest last. They never come back under these ids.
   std::vector<FormerCluster> former;
   std::vector<NodeId> lost;
   std::vector<GatewayNode> gateways;
+  // The newest last. An entry stays until its node, or another of its name, is a member again.
+  std::vector<EvictedNode> evicted;
   bool operator==(const LayoutState&) const = default;
 
   bool joint() const { return next.has_value(); }
@@ -98,6 +107,7 @@ struct LayoutState {
            current.members.front().id == node;
   }
   bool has_departed(const NodeId& node) const;
+  bool is_evicted(const NodeId& node) const;
   // In either layout. nullptr: it is no member.
   const Member* member(const NodeId& node) const;
   // In the next layout, or else in the current one.

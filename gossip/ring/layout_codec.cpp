@@ -11,6 +11,7 @@
 // partition with three replicas is followed by their columns, a byte each.
 // Format 7 has roles: a byte after `joint` says whether there are columns, one after each member
 // whether it is an arbiter, and `varint gateways | (id | name)*` follows the recovery.
+// Format 8 is format 7 followed by `varint evicted | (id | name)*`.
 // Decoding accepts only what encoding makes: sorted unique members, distinct indices in range.
 #include <xxhash.h>
 
@@ -31,6 +32,7 @@ constexpr uint8_t kFormat = 4;
 constexpr uint8_t kFormatWithBucketCopies = 5;
 constexpr uint8_t kFormatWithColumns = 6;
 constexpr uint8_t kFormatWithRoles = 7;
+constexpr uint8_t kFormatWithEvicted = 8;
 constexpr uint8_t kFormatWithoutRecovery = 2;
 constexpr uint8_t kFormatWithoutLevel = 3;
 constexpr size_t kChecksumBytes = 8;
@@ -43,6 +45,12 @@ void write_ids(Writer& w, const std::vector<NodeId>& ids) {
   for (const NodeId& id : ids) w.raw(id.view());
 }
 
+template <class Node>
+void write_named(Writer& w, const std::vector<Node>& nodes) {
+  w.varint(nodes.size());
+  for (const Node& node : nodes) w.raw(node.id.view()), w.bytes(node.name);
+}
+
 void write_layout(Writer& w, const Layout& layout, uint8_t format) {
   w.u64(layout.version);
   w.u8(static_cast<uint8_t>(layout.copies));
@@ -52,7 +60,7 @@ void write_layout(Writer& w, const Layout& layout, uint8_t format) {
     w.bytes(member.name);
     w.bytes(member.zone);
     w.u64(member.capacity_bytes);
-    if (format == kFormatWithRoles) w.u8(member.arbiter ? 1 : 0);
+    if (format >= kFormatWithRoles) w.u8(member.arbiter ? 1 : 0);
   }
   w.varint(layout.assignment.size());
   for (size_t p = 0; p < layout.assignment.size(); ++p) {
@@ -81,7 +89,7 @@ Result<std::vector<Member>> read_members(Reader& r, uint8_t format) {
     auto id = NodeId::from_bytes(r.raw(NodeId::kSize));
     std::string_view name = r.bytes(), zone = r.bytes();
     member.capacity_bytes = r.u64();
-    const uint8_t arbiter = format == kFormatWithRoles ? r.u8() : 0;
+    const uint8_t arbiter = format >= kFormatWithRoles ? r.u8() : 0;
     if (!r.ok() || !id || arbiter > 1 || name.size() > kLabelBytesMax ||
         zone.size() > kLabelBytesMax || member.capacity_bytes == 0 || !names.insert(name).second)
       return tl::unexpected<Error>(malformed("member"));
@@ -122,17 +130,20 @@ Status read_recovery(Reader& r, LayoutState& state) {
   return {};
 }
 
-Status read_gateways(Reader& r, LayoutState& state) {
+template <class Node>
+Result<std::vector<Node>> read_named(Reader& r, size_t most, const char* what) {
+  std::vector<Node> nodes;
   const uint64_t count = r.varint();
-  if (!r.ok() || count > kGatewaysMax) return tl::unexpected<Error>(malformed("gateways"));
+  if (!r.ok() || count > most) return tl::unexpected<Error>(malformed(what));
   for (uint64_t i = 0; i < count; ++i) {
     const auto id = NodeId::from_bytes(r.raw(NodeId::kSize));
     const std::string_view name = r.bytes();
-    if (!r.ok() || !id || name.size() > kLabelBytesMax || state.gateway(*id) != nullptr)
-      return tl::unexpected<Error>(malformed("gateway"));
-    state.gateways.push_back({*id, std::string(name)});
+    if (!r.ok() || !id || name.size() > kLabelBytesMax ||
+        std::ranges::count(nodes, *id, &Node::id) > 0)
+      return tl::unexpected<Error>(malformed(what));
+    nodes.push_back({*id, std::string(name)});
   }
-  return {};
+  return nodes;
 }
 
 Result<std::vector<uint8_t>> read_columns(Reader& r) {
@@ -195,6 +206,7 @@ uint8_t format_of(const LayoutState& state) {
   const auto has_arbiter = [](const Layout& layout) {
     return std::ranges::any_of(layout.members, &Member::arbiter);
   };
+  if (!state.evicted.empty()) return kFormatWithEvicted;
   if (!state.gateways.empty() || has_arbiter(state.current) ||
       (state.next && has_arbiter(*state.next)))
     return kFormatWithRoles;
@@ -221,7 +233,7 @@ std::string encode_layout_state(const LayoutState& state) {
   w.raw(state.cluster.view());
   w.u32(state.epoch);
   w.u8(state.next ? 1 : 0);
-  if (format == kFormatWithRoles) w.u8(state.current.has_columns() ? 1 : 0);
+  if (format >= kFormatWithRoles) w.u8(state.current.has_columns() ? 1 : 0);
   write_layout(w, state.current, format);
   if (state.next) write_layout(w, *state.next, format);
   write_ids(w, state.departed);
@@ -229,8 +241,8 @@ std::string encode_layout_state(const LayoutState& state) {
   for (const FormerCluster& before : state.former)
     w.raw(before.cluster.view()), w.u32(before.epoch);
   write_ids(w, state.lost);
-  if (format == kFormatWithRoles) w.varint(state.gateways.size());
-  for (const GatewayNode& gateway : state.gateways) w.raw(gateway.id.view()), w.bytes(gateway.name);
+  if (format >= kFormatWithRoles) write_named(w, state.gateways);
+  if (format >= kFormatWithEvicted) write_named(w, state.evicted);
   w.u64(XXH3_64bits(out.data(), out.size()));
   return out;
 }
@@ -243,7 +255,7 @@ Result<LayoutState> decode_layout_state(std::string_view bytes) {
   LayoutState state;
   const uint8_t format = r.u8();
   if (format >= kFormat) state.level = r.u32();
-  if (format > kFormatWithRoles)
+  if (format > kFormatWithEvicted)
     return tl::unexpected<Error>(outdated_release(state.level, kClusterLevel));
   if (format < kFormatWithoutRecovery) return tl::unexpected<Error>(malformed("format"));
   if (sum.u64() != XXH3_64bits(body.data(), body.size()))
@@ -251,7 +263,7 @@ Result<LayoutState> decode_layout_state(std::string_view bytes) {
   auto cluster = ClusterId::from_bytes(r.raw(ClusterId::kSize));
   state.epoch = r.u32();
   uint8_t joint = r.u8();
-  const uint8_t columns = format == kFormatWithRoles ? r.u8() : format == kFormatWithColumns;
+  const uint8_t columns = format >= kFormatWithRoles ? r.u8() : format == kFormatWithColumns;
   if (!r.ok() || !cluster || state.epoch == 0 || state.level == 0 || joint > 1 || columns > 1)
     return tl::unexpected<Error>(malformed("header"));
   state.cluster = *cluster;
@@ -266,8 +278,11 @@ Result<LayoutState> decode_layout_state(std::string_view bytes) {
   if (format >= kFormatWithoutLevel) {
     TRY_STATUS(read_recovery(r, state));
   }
-  if (format == kFormatWithRoles) {
-    TRY_STATUS(read_gateways(r, state));
+  if (format >= kFormatWithRoles) {
+    TRY(state.gateways, read_named<GatewayNode>(r, kGatewaysMax, "gateways"));
+  }
+  if (format >= kFormatWithEvicted) {
+    TRY(state.evicted, read_named<EvictedNode>(r, kEvictedMax, "evicted nodes"));
   }
   if (std::max(format, kFormat) != format_of(state))
     return tl::unexpected<Error>(malformed("replicas"));

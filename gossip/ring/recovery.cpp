@@ -117,6 +117,7 @@ Result<LayoutState> recovered_layout(const LayoutState& state, const std::vector
   next.lost.insert(next.lost.end(), lost.begin(), lost.end());
   keep_newest(next.former, kFormerClustersMax);
   keep_newest(next.lost, kNodesMax);
+  next.evicted.clear();  // the operator decides which nodes join a recovered cluster
 
   // A change that was under way goes on where both of its sides have survivors.
   Layout now = left_of(state.current, lost, next.epoch), then;

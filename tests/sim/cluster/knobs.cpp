@@ -19,7 +19,7 @@ constexpr const char* kNames[] = {
 static_assert(std::size(kNames) == static_cast<size_t>(Fault::kCount));
 
 constexpr const char* kChanges[] = {"join", "drain",    "return", "remove-dead", "replace",
-                                    "zone", "capacity", "revert", "role"};
+                                    "zone", "capacity", "revert", "role",        "self-healing"};
 static_assert(std::size(kChanges) == static_cast<size_t>(Change::kCount));
 
 SimNetworkFaults draw_network(SimRng& rng) {
@@ -203,6 +203,17 @@ void draw_roles(SimRng rng, const std::string& only, Knobs& knobs) {
   if (rng.chance(0.8)) roles.cache_bytes = (rng.chance(0.5) ? 64 : 8192) * kKiB;
 }
 
+// Not if the victim is lost permanently, or is the only relay.
+void draw_long_outage(SimRng rng, const std::string& only, Knobs& knobs) {
+  const bool loses_victim = std::ranges::count(knobs.changes, Change::kRemoveDead) > 0 ||
+                            std::ranges::count(knobs.changes, Change::kReplace) > 0;
+  if (only == "self-healing") knobs.nat = false;
+  if (!only.empty() || knobs.nodes <= 3 || loses_victim || knobs.nat || !rng.chance(0.3)) return;
+  const auto at = static_cast<std::ptrdiff_t>(rng.below(knobs.changes.size() + 1));
+  knobs.changes.insert(knobs.changes.begin() + at, Change::kLongOutage);
+  if (knobs.change_pause_max == Duration(0)) knobs.change_pause_max = 4 * knobs.think_max;
+}
+
 }  // namespace
 
 const char* change_name(Change change) { return kChanges[static_cast<size_t>(change)]; }
@@ -212,6 +223,7 @@ Knobs Knobs::draw(uint64_t seed, const std::string& only) {
   SimRng rng = SimRng(seed).split("knobs");
   Knobs knobs;
   knobs.nodes = knobs.machines = draw_nodes(rng);
+  if (only == "self-healing") knobs.nodes = knobs.machines = 4 + seed % 2;
   knobs.two_dead = SimRng(seed).split("two dead").chance(0.08) || only == "two-dead";
   if (knobs.two_dead) knobs.nodes = knobs.machines = 5;
   knobs.disks_leave = SimRng(seed).split("disks leave").chance(0.15) || only == "disks-leave";
@@ -287,6 +299,7 @@ Knobs Knobs::draw(uint64_t seed, const std::string& only) {
   draw_erasure(SimRng(seed).split("forms"), only, knobs);
   draw_sites(SimRng(seed).split("sites"), knobs);
   draw_roles(SimRng(seed).split("roles"), only, knobs);
+  draw_long_outage(SimRng(seed).split("long outage"), only, knobs);
   SimRng seeks = SimRng(seed).split("cold rows");
   if (seeks.chance(0.2) || only == "stall") knobs.seek_max = microseconds(100 + seeks.below(3000));
   knobs.only_stalls = only == "stall" && knobs.changes.empty();

@@ -61,6 +61,7 @@ enum class Change : uint8_t {
   kCapacity,    // a node gets a larger or a smaller disk
   kRevert,      // a change under way is taken back
   kRole,        // a data node becomes an arbiter, or the other way; only with RoleKnobs
+  kLongOutage,  // a machine is off until self-healing removes its node, and then returns
   kCount,
 };
 const char* change_name(Change change);

@@ -11,6 +11,9 @@ constexpr Duration kLookEvery = 1s;
 constexpr Duration kRotateWithin = 2s;
 // Copies of a cluster from which a machine may be lost for good.
 constexpr uint32_t kCopiesToLose = 3;
+constexpr std::chrono::seconds kOutageDelay = 5s;
+// Other changes and faults may prevent self-healing.
+constexpr Duration kOutageMax = 4min;
 
 Task<void> restart_slowly(SimNode& node, SimLoop& loop) {
   co_await node.stop();
@@ -61,6 +64,7 @@ void Operator::begin(Change change) {
     case Change::kRemoveDead: return lose(false);
     case Change::kReplace: return lose(true);
     case Change::kRevert: to_revert_ = true; return;
+    case Change::kLongOutage: return begin_outage();
     default: return revise(change);
   }
 }
@@ -128,6 +132,37 @@ void Operator::lose(bool replace) {
   node.in_service = node.wanted = false;
 }
 
+void Operator::begin_outage() {
+  SimNode& node = *world_.nodes[world_.knobs.victim];
+  if (outage_ends_ || !may_lose() || wanted() <= kCopiesToLose) return;
+  world_.trace.line("n{} has a long outage", node.number);
+  outage_ends_ = world_.loop.after(kOutageMax);
+  node.in_service = false;
+  node.crash(SimNode::Crash::kPower);
+}
+
+// Self-healing stays on until no node is evicted. Later steps stop nodes for other purposes.
+Task<void> Operator::continue_outage(std::shared_ptr<const LayoutState> state) {
+  SimNode& node = *world_.nodes[world_.knobs.victim];
+  const bool may_return = state->is_evicted(node.id) && rng_.chance(state->joint() ? 0.02 : 0.2);
+  if (outage_ends_ && (may_return || world_.loop.now() >= *outage_ends_)) {
+    world_.trace.line("n{} returns, {}", node.number,
+                      !may_return      ? "not evicted"
+                      : state->joint() ? "during a change"
+                                       : "evicted");
+    outage_ends_.reset();
+    node.in_service = true;
+    if (node.off()) node.start();
+  }
+  const auto delay = outage_ends_ || !state->evicted.empty() ? kOutageDelay : 0s;
+  if (delay == healing_delay_ && !is_healing_in_doubt_) co_return;
+  const std::shared_ptr<Incarnation> at = world_.pick(rng_);
+  if (!at) co_return;
+  const Status done = co_await set_self_healing_delay(at->storage().accounts().tables(), delay,
+                                                      at->clock().after(10s));
+  healing_delay_ = delay, is_healing_in_doubt_ = !done || at->dead();
+}
+
 void Operator::revise(Change change) {
   SimNode* node = any(true);
   if (!node) return;
@@ -167,6 +202,7 @@ Task<void> Operator::keep(Scope& scope) {
     if (world_.knobs.encrypt && keys_rng_.chance(0.1)) co_await rotate_key();
     if (to_replace_) lose(true);
     see_to_machines(*state);
+    co_await continue_outage(state);
     if (state->joint()) {
       // A damaged node holds up the change that leaves too few copies to replace it.
       const bool stuck = to_replace_ && state->next->copies < kCopiesToLose;
@@ -179,11 +215,13 @@ Task<void> Operator::keep(Scope& scope) {
       bool replaced = node.wanted && node.id != member.id;  // its heir takes its place by itself
       if (!node.wanted && !replaced) wish.remove.push_back(member.id.hex());
     }
+    for (const EvictedNode& node : state->evicted)
+      if (!world_.nodes[machine_of(node.id)]->wanted) wish.remove.push_back(node.id.hex());
     for (SimNode* node : world_.in_service()) {
       const bool may_wait = node->config.role == NodeRole::kArbiter && !state->member(node->id) &&
                             wish.remove.empty() && rng_.chance(0.3);
-      if (node->wanted && (state->has_departed(node->id) || may_wait))
-        wish.add.push_back(node->id.hex());
+      const bool was_removed = state->has_departed(node->id) && !state->is_evicted(node->id);
+      if (node->wanted && (was_removed || may_wait)) wish.add.push_back(node->id.hex());
     }
     if (!wish.remove.empty() || !wish.add.empty() || rng_.chance(0.1))
       co_await ask(std::move(wish));
@@ -250,6 +288,7 @@ bool Operator::conforms() const { return why_not().empty(); }
 std::string Operator::why_not() const {
   auto state = newest();
   if (!begun_ || to_replace_) return "not every change has begun";
+  if (outage_ends_ || healing_delay_ > 0s || is_healing_in_doubt_) return "self-healing is on";
   if (!state) return "nobody serves";
   if (state->joint()) return "the layout is joint";
   size_t members = 0;

@@ -30,6 +30,8 @@ class Operator {
   bool may_lose() const;
   void lose(bool replace);
   void revise(Change change);
+  void begin_outage();
+  Task<void> continue_outage(std::shared_ptr<const LayoutState> state);
   std::shared_ptr<const LayoutState> newest() const;
   SimNode* any(bool wanted);
   size_t wanted() const;
@@ -43,7 +45,10 @@ class Operator {
   bool lost_ = false;     // once in a run: others have all copies then
   bool to_lose_ = false;  // some time in this run
   bool to_revert_ = false;
-  bool to_replace_ = false;  // as soon as it may be lost
+  bool to_replace_ = false;                // as soon as it may be lost
+  std::optional<TimePoint> outage_ends_;   // at the latest; unset: there is none
+  std::chrono::seconds healing_delay_{0};  // that the cluster has acknowledged
+  bool is_healing_in_doubt_ = false;
   bool begun_ = false;
   Scope restarts_;
 };

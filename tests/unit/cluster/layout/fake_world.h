@@ -109,7 +109,9 @@ class World {
   std::map<int, uint64_t> free_bytes;
   std::map<int, ErrorCode> block_errors;  // these nodes take no blocks
   bool auto_layout = true, wants_columns = false;
-  uint32_t level = 1;  // that the next start() knows
+  SelfHealingSetting self_healing;
+  std::map<int, SelfHealingSetting> stale_self_healing;  // until the node catches up
+  uint32_t level = 1;                                    // that the next start() knows
   std::function<std::optional<Address>(NodeId)> last_known;
   std::vector<std::string> seeds, hosts;  // of the nodes that start next
 
@@ -290,6 +292,7 @@ class FakeData final : public DataMover {
   }
   Task<Status> catch_up_control(TimePoint) override {
     co_await think();
+    world_.stale_self_healing.erase(n_);
     co_return Status();
   }
   Task<Status> purge_rows(PartitionId p) override {
@@ -313,6 +316,10 @@ class FakeData final : public DataMover {
     co_return sizes;
   }
   bool wants_columns() const override { return world_.wants_columns; }
+  SelfHealingSetting self_healing() const override {
+    const auto stale = world_.stale_self_healing.find(n_);
+    return stale == world_.stale_self_healing.end() ? world_.self_healing : stale->second;
+  }
   uint64_t losses(PartitionId) const override { return losses_; }
   void lose_blocks(PartitionId p) { erase(TableId::kBlockIndex, p), ++losses_; }
 
