@@ -28,12 +28,17 @@ Task<Status> SegmentWriter::put(BlockKey key, BlockOwner owner, Blob payload, Wr
                                 std::vector<uint32_t> chunk_crcs) {
   CHECK(payload.size() <= kBlockBytesMax);
   if (failed_) co_return fail(ErrorCode::kIo, "the disk has failed");
-  co_await kv_.load([&] { (void)index_.refused(key.id.version), (void)index_.has_record(key); });
-  CO_TRY_STATUS(index_.may_be_stored(key.id.version));
+  Status allowed;
+  bool is_stored = false;
+  co_await kv_.load([&] {
+    allowed = index_.may_be_stored(key.id.version);
+    is_stored = index_.has_record(key);
+  });
+  CO_TRY_STATUS(std::move(allowed));
   if (waiting_.size() >= kWaitingMax)
     co_return fail(ErrorCode::kOverloaded, "too many blocks are waiting to be written to disk");
   // Sent twice: it is on the disk already.
-  if (index_.has_record(key)) co_return kv_.write_deferred(std::move(batch));
+  if (is_stored) co_return kv_.write_deferred(std::move(batch));
   Pending pending{key, std::move(owner), std::move(payload), std::move(batch), false, {}, {}};
   pending.chunk_crcs = std::move(chunk_crcs);
   co_return co_await append(pending);
