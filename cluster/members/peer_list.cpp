@@ -23,9 +23,9 @@ Status PeerList::load() {
 
 Task<void> PeerList::update(Pool& pool, std::shared_ptr<const LayoutState> layout, NodeId self) {
   if (!layout || layout->joint()) co_return;
-  // A node that has lost its volume keeps the list until it is a member again.
+  // A node that has lost its volume, or is evicted, keeps the list until it is a member again.
   const bool is_member = layout->current.find(self) != nullptr;
-  if (!is_member && !layout->has_departed(self)) co_return;
+  if (!is_member && (!layout->has_departed(self) || layout->is_evicted(self))) co_return;
   std::vector<std::string> names;
   for (const Member& member : layout->current.members)
     if (is_member && member.id != self) names.push_back(member.name);

@@ -9,6 +9,7 @@ from load import Load
 from local import served, wait_until
 from test_available import make_available, read
 from test_layout import wait_settled
+from test_secrets import invitation
 
 pytestmark = pytest.mark.long
 
@@ -99,7 +100,7 @@ def test_an_isolated_node_delivers_its_writes_and_rejoins(new_cluster):
         assert wait_until(f"{key} can be read", lambda key=key: read(cluster.client(1), "available", key)) == body
 
 
-def test_a_node_with_an_outdated_secret_does_not_rejoin(new_cluster):
+def test_a_node_with_an_outdated_secret_rejoins_only_after_an_invitation(new_cluster):
     cluster = new_cluster("self-healing-secret", nodes=4).up()
     self_healing(cluster, "on", "--after", "1m")
     cluster.kill(4)
@@ -111,3 +112,6 @@ def test_a_node_with_an_outdated_secret_does_not_rejoin(new_cluster):
     wait_until("node 4 reports its secret", lambda: "outdated-secret" in cluster.problems(4))
     time.sleep(90)  # an empty node with the current secret rejoins at the second attempt, a minute after the first
     assert json.loads(cluster.covey(1, "layout", "show", "--json").stdout)["epoch"] == epoch
+    done = cluster.covey(4, "join", invitation(cluster), timeout=HEALS_WITHIN_S)
+    assert done.returncode == 0, done
+    wait_settled(cluster, 1, 2, 3, 4)
