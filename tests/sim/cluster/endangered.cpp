@@ -126,14 +126,14 @@ class Look {
   }
 
   // A folder that is out of use after a failed write still has its blocks, like a node that is
-  // down.
+  // down. So does a file that the node will open again after a failed read.
   static bool has_block(Incarnation& at, const BlockKey& key) {
-    if (!at.storage().blocks().watch().failed_dirs().empty())
-      return at.kv()
-          .get(block_row_key(TableId::kBlockIndex, key))
-          .value_or(std::nullopt)
-          .has_value();
-    return at.storage().blocks().service().segments().index().has(key);
+    if (at.storage().blocks().service().segments().index().has(key)) return true;
+    const auto row = at.kv().get(block_row_key(TableId::kBlockIndex, key)).value_or(std::nullopt);
+    if (!row) return false;
+    const SegmentWatch& watch = at.storage().blocks().watch();
+    const Result<BlockPlace> place = decode_block_place(row->bytes);
+    return !watch.failed_dirs().empty() || (place && watch.unreadable().contains(place->segment));
   }
 
   // Whether the block, or else both others of its pair, are left after any one machine is lost.
