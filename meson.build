@@ -2,11 +2,13 @@ project('covey', 'cpp', 'c',
   version: '1.1.0',
   license: 'Apache-2.0',
   meson_version: '>=1.0',
-  default_options: ['cpp_std=c++20', 'c_std=c11', 'warning_level=2', 'buildtype=release', 'optimization=2',
+  default_options: ['c_std=c2x', 'warning_level=2', 'buildtype=release', 'optimization=2',
                     'b_ndebug=false', 'strip=true', 'b_staticpic=false', 'b_pie=true'])
 
-add_project_arguments('-Wshadow=local', '-Wnon-virtual-dtor', '-Wno-missing-field-initializers',
+# Debian 12's Meson does not accept cpp_std=c++23.
+add_project_arguments('-std=c++23', '-Wshadow=local', '-Wnon-virtual-dtor', '-Wno-missing-field-initializers',
                       '-Wno-unused-parameter',
+                      '-Wno-cpp',  # Debian's Abseil and doctest include <ciso646>
                       '-Wno-restrict',  # GCC 12 reports std::string assignments (bug 105651)
                       '-Wno-subobject-linkage',  # of sources that are compiled together
                       '-fno-semantic-interposition', language: 'cpp')
@@ -26,6 +28,8 @@ if not grpc_is_tested and not get_option('untested_grpc')
 endif
 
 if get_option('b_sanitize') == 'none'
+  # GCC 16's runtime is newer than Debian's, and the binary has to run on machines without it.
+  add_project_link_arguments('-static-libstdc++', '-static-libgcc', language: 'cpp')
   # Into the binary: as shared libraries these are most of what an idle node keeps resident. OpenSSL stays shared, for
   # its security fixes.
   protobuf_dep = dependency('protobuf', static: true)
@@ -58,7 +62,7 @@ if host_machine.cpu_family() == 'x86_64'
   ipsec_dep = declare_dependency(compile_args: '-DCOVEY_IPSEC_MB', dependencies: cpp.find_library('IPSec_MB', static: true))
 endif
 # Libraries that are headers alone, and those that are loaded when they are first needed.
-foreach header : ['doctest/doctest.h', 'tl/expected.hpp', 'CLI/CLI.hpp', 'nlohmann/json.hpp', 'toml++/toml.h',
+foreach header : ['doctest/doctest.h', 'CLI/CLI.hpp', 'nlohmann/json.hpp', 'toml++/toml.h',
                   'curl/curl.h', 'librdkafka/rdkafka.h', 'mosquitto.h', 'nats/nats.h', 'amqp.h']
   cpp.has_header(header, required: true)
 endforeach

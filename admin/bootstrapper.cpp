@@ -139,7 +139,7 @@ Task<Status> Bootstrapper::settle_rest() {
       if (config_.new_buckets == "closed") close_settings(fresh.settings);
       bucket = co_await buckets_.create(std::move(fresh), soon());
     }
-    if (!bucket) co_return tl::unexpected<Error>(of_bucket(name, bucket.error()));
+    if (!bucket) co_return std::unexpected<Error>(of_bucket(name, bucket.error()));
   }
   has_buckets_ = true;
   co_return Status();

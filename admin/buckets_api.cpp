@@ -15,7 +15,7 @@ namespace {
 template <class T>
 Result<T> about_bucket(const std::string& name, Result<T> result) {
   if (result) return result;
-  return tl::unexpected(of_bucket(name, result.error()));
+  return std::unexpected(of_bucket(name, result.error()));
 }
 
 api::Bucket describe_bucket(const BucketState& bucket, const Users& users) {

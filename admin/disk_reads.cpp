@@ -56,18 +56,18 @@ Task<Status> sample_metadata(Disk& disk, const Config& config) {
   const std::string rows = config.meta_dir + "/meta.mdb";
   Result<Blob> page = co_await read_first_page(disk, rows);
   if (page.is(ErrorCode::kNotFound)) co_return fail(ErrorCode::kIo, page.error().message);
-  if (!page) co_return tl::unexpected(std::move(page).error());
+  if (!page) co_return std::unexpected(std::move(page).error());
   if (page->view().find_first_not_of('\0') == std::string_view::npos)
     co_return fail(ErrorCode::kCorrupt, rows + " has no valid header");
   const std::string journals = kv_options(config).journal_dir;
   const Result<std::vector<std::string>> names = co_await disk.list(journals);
   if (names.is(ErrorCode::kNotFound)) co_return fail(ErrorCode::kIo, names.error().message);
-  if (!names) co_return tl::unexpected(names.error());
+  if (!names) co_return std::unexpected(names.error());
   for (const std::string& name : *names) {
     page = co_await read_first_page(disk, journals + "/" + name);
     if (!page.is(ErrorCode::kNotFound)) break;  // else it was archived a moment ago
   }
-  if (!page && !page.is(ErrorCode::kNotFound)) co_return tl::unexpected(std::move(page).error());
+  if (!page && !page.is(ErrorCode::kNotFound)) co_return std::unexpected(std::move(page).error());
   co_return Status();
 }
 

@@ -57,7 +57,7 @@ Task<Result<api::Count>> EncryptionApi::count(api::CountRequest asked) {
       ListVersionsRequest sent = request;
       auto page = co_await objects_.list_versions(std::move(sent), core_.soon());
       if (page.is(ErrorCode::kNoSuchBucket)) break;
-      if (!page) co_return tl::unexpected(page.error());
+      if (!page) co_return std::unexpected(page.error());
       for (const ListedVersion& one : page->versions) {
         if (one.object.key_name.empty() || key_name_of(one.object.key_name) != asked.name) continue;
         ++found.objects, found.bytes += one.object.size;

@@ -242,7 +242,7 @@ Task<void> LayoutAdmin::ask(NodeId node, std::vector<Asked>& answers) {
   if (answer)
     answers.push_back({node, decode_health(answer->head)});
   else
-    answers.push_back({node, tl::unexpected<Error>(answer.error())});
+    answers.push_back({node, std::unexpected<Error>(answer.error())});
 }
 
 namespace {

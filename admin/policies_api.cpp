@@ -178,7 +178,7 @@ Task<Result<api::AccessDecision>> PoliciesApi::explain(api::AccessQuestion reque
       action == "s3:ListenNotification")
     co_return describe_decision(decide_alone(doubt.asker, *doubt.what.action, doubt.bucket));
   auto bucket = co_await core_.buckets.find(doubt.bucket, core_.soon(), Freshness::kNow);
-  if (!bucket) co_return tl::unexpected(of_bucket(doubt.bucket, bucket.error()));
+  if (!bucket) co_return std::unexpected(of_bucket(doubt.bucket, bucket.error()));
   Decision decision = decide(doubt.asker, doubt.what, **bucket, nullptr);
   if (decision.verdict != Decision::Verdict::kByObject || doubt.what.key.empty())
     co_return describe_decision(decision);
@@ -186,7 +186,7 @@ Task<Result<api::AccessDecision>> PoliciesApi::explain(api::AccessQuestion reque
   look.bucket = OpenBucket(*bucket);
   look.key = doubt.what.key;
   auto there = co_await objects_.head(std::move(look), core_.soon());
-  if (!there && !there.is(ErrorCode::kNoSuchKey)) co_return tl::unexpected(there.error());
+  if (!there && !there.is(ErrorCode::kNoSuchKey)) co_return std::unexpected(there.error());
   ObjectFacts object{(*bucket)->owner, {}, {}};
   if (there) object = {there->info.owner, there->info.acl, there->info.tags};
   if (!doubt.tags.empty()) object.tags = doubt.tags;

@@ -41,12 +41,7 @@ std::string session_name_of(const Jwt& token) {
   for (const char* claim : {"preferred_username", "email", "sub"})
     if (name.empty() && !token.is_unverified(claim))
       name = token.claim(claim).substr(0, kSessionNameBytesMax);
-  std::ranges::replace_if(
-      name,
-      [](char c) {
-        return !is_word({&c, 1}, "+=,.@_-");
-      },
-      '_');
+  std::ranges::replace_if(name, [](char c) { return !is_word({&c, 1}, "+=,.@_-"); }, '_');
   return name;
 }
 

@@ -14,14 +14,14 @@ std::string socket_note(const Config& config) { return config.admin_socket() + "
 
 // Unique to the folder: a copy of meta_dir must not lead to the node of the original.
 std::string socket_name(const Config& config) {
-  struct stat meta {};
+  struct stat meta{};
   (void)::stat(config.meta_dir.c_str(), &meta);
   return fmt::format("/{}-{}.sock", meta.st_dev, meta.st_ino);
 }
 
 // Any user can create a folder of this name, and commands send secrets to the socket in it.
 bool is_private_socket_folder(const std::string& folder) {
-  struct stat info {};
+  struct stat info{};
   return ::lstat(folder.c_str(), &info) == 0 && S_ISDIR(info.st_mode) &&
          (info.st_mode & 077) == 0 && folder.ends_with(fmt::format("/covey-{}", info.st_uid));
 }

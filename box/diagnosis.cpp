@@ -52,7 +52,7 @@ std::string diagnose_mapping(const std::string& meta_dir) {
 }
 
 bool is_closed_by_owner(const std::filesystem::path& path) {
-  struct stat info {};
+  struct stat info{};
   return path.filename() != "lost+found" && ::stat(path.c_str(), &info) == 0 &&
          info.st_uid != ::geteuid() &&
          ::access(path.c_str(), S_ISDIR(info.st_mode) ? R_OK | W_OK : R_OK) != 0 && errno == EACCES;
@@ -79,7 +79,7 @@ std::string diagnose_owners(const Config& config) {
     example = std::move(closed);
     arguments += " " + shell_word(std::filesystem::absolute(top));
   }
-  struct stat info {};
+  struct stat info{};
   if (::stat(example.c_str(), &info) != 0) return "";
   return fmt::format(
       "{} is owned by {}, but this node is running as user {}. To fix the ownership, run: sudo {}",
@@ -93,7 +93,7 @@ std::string diagnose_owners(const Config& config) {
 
 std::string diagnose_private_files(const std::string& directory) {
   const ProbeFile probe(directory);
-  struct stat info {};
+  struct stat info{};
   if (::fstat(probe.fd.value, &info) != 0) return "";
   const std::string other = probe.path + ".link";
   // As in write_private(), either call will do.

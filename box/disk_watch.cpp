@@ -54,7 +54,7 @@ DiskWatch::DiskWatch(const Config& config, Disk& disk) : config_(config), disk_(
   }
 }
 
-void DiskWatch::add(const std::string& folder, bool One::*what) {
+void DiskWatch::add(const std::string& folder, bool One::* what) {
   const uint64_t device = device_of(folder);
   auto at = std::find(devices_.begin(), devices_.end(), device);
   const auto place = static_cast<size_t>(at - devices_.begin());

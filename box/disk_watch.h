@@ -45,7 +45,7 @@ class DiskWatch {
   const std::vector<One>& disks() const { return disks_; }  // as last measured
 
  private:
-  void add(const std::string& folder, bool One::*what);
+  void add(const std::string& folder, bool One::* what);
   bool is_tight_for_rows(const One& disk) const;
   Problem full(const One& disk, bool refuses_rows) const;
   Problem full_arbiter(const One& disk) const;

@@ -80,7 +80,7 @@ Status unlock_folders(const Config& config, const SecretRing& secrets) {
     randombytes_buf(key.data(), key.size());
     TRY_STATUS(write_key(config, secrets, key));  // first: what is encrypted has a key
   } else {
-    return tl::unexpected<Error>(std::move(known).error());
+    return std::unexpected<Error>(std::move(known).error());
   }
   for (const std::string& folder : folders_of(config)) {
     TRY_STATUS(open_encrypted_folder(folder, key));

@@ -62,7 +62,7 @@ std::vector<std::string> rotated_files(const Config& config) {
 
 // Whether the folder exists and belongs to another user than the service's.
 bool is_foreign(const std::string& folder) {
-  struct stat info {};
+  struct stat info{};
   if (::stat(folder.c_str(), &info) != 0) return false;
   const passwd* user = ::getpwnam(kServiceUser);
   return !user || info.st_uid != user->pw_uid;
@@ -100,7 +100,7 @@ constexpr uid_t kNobody = static_cast<uid_t>(-1);
 
 // The owner of the node's files in this folder; kNobody: it holds none.
 uid_t former_user(const std::string& folder) {
-  struct stat info {};
+  struct stat info{};
   for (const char* name : kOwnFiles)
     if (::lstat((folder + "/" + name).c_str(), &info) == 0) return info.st_uid;
   return kNobody;
@@ -153,7 +153,7 @@ Status give_folder(const passwd& user, const std::string& folder) {
       return fail(ErrorCode::kIo, fmt::format("cannot create {}: {}", folder, error.message()));
     fs::permissions(folder, fs::perms::owner_all, error);
   }
-  struct stat info {};
+  struct stat info{};
   if (::stat(folder.c_str(), &info) != 0 || !S_ISDIR(info.st_mode))
     return fail(ErrorCode::kInvalid, folder + " is not a directory");
   const uid_t before = former_user(folder);

@@ -90,7 +90,7 @@ Status check_level(const Config& config) {
   if (wrong != std::errc() || level == 0)
     return fail(ErrorCode::kCorrupt,
                 level_file(config) + " does not contain a valid number; remove the file");
-  if (level > kClusterLevel) return tl::unexpected<Error>(outdated_release(level, kClusterLevel));
+  if (level > kClusterLevel) return std::unexpected<Error>(outdated_release(level, kClusterLevel));
   return {};
 }
 

@@ -18,7 +18,7 @@ std::string mounts_file(const Config& config) { return config.meta_dir + "/mount
 
 // 0: not known.
 dev_t device_at(const std::string& path) {
-  struct stat info {};
+  struct stat info{};
   return ::stat(path.c_str(), &info) == 0 ? info.st_dev : 0;
 }
 
@@ -52,7 +52,7 @@ bool is_data_dir_in_use(const std::string& dir) {
   return device_at(dir + "/owner") != 0 || device_at(dir + "/segments") != 0;
 }
 
-tl::unexpected<Error> not_mounted(const std::string& dir, const std::string& point) {
+std::unexpected<Error> not_mounted(const std::string& dir, const std::string& point) {
   return fail(ErrorCode::kDenied,
               fmt::format("{0} is empty, and its disk is not mounted{1}; mount the disk and "
                           "restart the node. If the disk is lost, mount a new one. To use the "

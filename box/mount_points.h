@@ -15,7 +15,7 @@ std::string mount_point_of(const std::string& path);
 // Whether the folder has what a node leaves there, or what an operator makes to go on without it.
 bool is_data_dir_in_use(const std::string& dir);
 // The error for an empty folder whose disk is not mounted. `point`: where it was; may be empty.
-tl::unexpected<Error> not_mounted(const std::string& dir, const std::string& point);
+std::unexpected<Error> not_mounted(const std::string& dir, const std::string& point);
 
 // Writes nothing. Errors: kDenied (a disk is not mounted: says what to do), kIo.
 Status check_mount_points(const Config& config);

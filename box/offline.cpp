@@ -25,7 +25,7 @@ namespace {
 class AsOwner {
  public:
   explicit AsOwner(std::filesystem::path folder) {
-    struct stat info {};
+    struct stat info{};
     while (::stat(folder.c_str(), &info) != 0 && folder.has_relative_path())
       folder = folder.parent_path();
     if (::geteuid() != 0 || info.st_uid == 0) return;

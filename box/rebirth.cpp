@@ -142,7 +142,7 @@ Result<size_t> damages_of_today(const Config& config, WallTime now) {
   size_t count = 0;
   for (int number = 1; number < kAsideMax; ++number) {
     std::string path = fmt::format("{}/aside/{}/why", config.meta_dir, number);
-    struct stat about {};
+    struct stat about{};
     int fd = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
     if (fd < 0 && errno == ENOENT) continue;
     std::string text(kDamagedWhy.size(), '\0');

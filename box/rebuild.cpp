@@ -211,7 +211,7 @@ Task<Status> Rebuild::as_it_was() {
         found.error().message +
             "\nIf most of the other nodes have been restored, use --node on this node. Otherwise, "
             "use --cluster --accept-loss to restore the metadata that remains.");
-  if (!found) co_return tl::unexpected<Error>(found.error());
+  if (!found) co_return std::unexpected<Error>(found.error());
   tell_restored(story_, *found);
   if (!found->missing.empty()) {
     story_.push_back("! some acknowledged writes may be missing: " + found->missing);
@@ -251,7 +251,7 @@ Task<Status> Rebuild::anew(bool all_rows) {
   auto options = restore_options(config_, dir, true);
   auto found = co_await restore_kv(std::move(options), runtime_, std::move(fresh));
   if (!found && (all_rows || found.is(ErrorCode::kIo) || found.is(ErrorCode::kOverloaded)))
-    co_return tl::unexpected<Error>(found.error());
+    co_return std::unexpected<Error>(found.error());
   if (found) old.kv = std::move(found->kv);
 
   const std::string data = config_.data_dirs.front(), rebuilt = data + "/metadata.rebuilt";

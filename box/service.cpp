@@ -101,7 +101,7 @@ Status give_to_service(const std::vector<std::string>& paths, const std::string&
 Status serve_as_service_user(const Config& config) {
   if (::geteuid() != 0 || !is_service(config.file)) return {};
   const passwd* user = ::getpwnam(kServiceUser);
-  struct stat folder {};
+  struct stat folder{};
   const bool its = ::stat(config.meta_dir.c_str(), &folder) != 0 || folder.st_uid == user->pw_uid;
   if (!its) return {};  // the folder belongs to another user, who runs the node without the service
   TRY_STATUS(prepare_folders(config));

@@ -76,7 +76,7 @@ static Result<std::string> send_call(const Config& config, HttpCall call, int wi
   call.headers.emplace_back(kOperatorHeader, operator_name());
   const auto reply = node.fetch(std::move(call), kAdminReplyBytesMax);
   if (reply && reply->status == 200) return reply->body;
-  if (reply) return tl::unexpected(refusal_of(reply->status, reply->body));
+  if (reply) return std::unexpected(refusal_of(reply->status, reply->body));
   if (node.connect_errno() != 0)
     return fail(ErrorCode::kUnavailable, why_no_node(config, node.connect_errno()), kNoNode);
   if (reply.is(ErrorCode::kTimeout))
@@ -117,7 +117,7 @@ Result<Config> Cli::config() const {
   return config;
 }
 
-tl::unexpected<Error> usage_error(std::string what) {
+std::unexpected<Error> usage_error(std::string what) {
   return fail(ErrorCode::kInvalid, std::move(what), kWrongUsage);
 }
 

@@ -17,7 +17,7 @@ enum ExitCode : int {
 };
 
 // What is wrong with the command line.
-tl::unexpected<Error> usage_error(std::string what);
+std::unexpected<Error> usage_error(std::string what);
 // Prints the error, and returns its exit code: kExitUsage for usage_error(), wrong settings and a
 // node's 404, kExitNoNode if no node listens, else kExitFailed.
 int report_error(const Error& error);

@@ -17,7 +17,7 @@ Interruption::Interruption() {
   sigset_t held;
   sigemptyset(&held);
   for (const int number : {SIGINT, SIGTERM, SIGHUP, SIGPIPE}) {
-    struct sigaction now {};
+    struct sigaction now{};
     ::sigaction(number, nullptr, &now);
     if (now.sa_handler != SIG_IGN) sigaddset(&held, number);  // as under nohup
   }

@@ -21,7 +21,7 @@ std::string answer_state(const api::RecoveryNode& node) {
 }
 
 // The names of the nodes whose `flag` has this value, as arguments of a command.
-std::string names_of(const api::RecoveryPlan& plan, bool api::RecoveryNode::*flag, bool value) {
+std::string names_of(const api::RecoveryPlan& plan, bool api::RecoveryNode::* flag, bool value) {
   std::string names;
   for (const api::RecoveryNode& node : plan.nodes)
     if (node.*flag == value) names += (names.empty() ? "" : " ") + node.name;

@@ -52,8 +52,8 @@ Exit run_secret_show(const Cli& cli) {
 
 // Whether `path`, or standard input if that is empty, is a file on the secret's file system.
 bool shares_disk_with_secret(const std::string& path, const Config& config) {
-  struct stat copy {};
-  struct stat original {};
+  struct stat copy{};
+  struct stat original{};
   const int found = path.empty() ? ::fstat(STDIN_FILENO, &copy) : ::stat(path.c_str(), &copy);
   // A shell may pass a here-document as a deleted file.
   return found == 0 && S_ISREG(copy.st_mode) && copy.st_nlink > 0 &&

@@ -60,7 +60,7 @@ Status change_settings(const std::string& path, const std::vector<SettingValue>&
   TRY(std::string text, with_settings(old, path, values));
   if (text == old) return {};
   const std::string fresh = path + ".new";
-  struct stat info {};
+  struct stat info{};
   int fd = ::stat(path.c_str(), &info) == 0
                ? ::open(fresh.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600)
                : -1;

@@ -15,7 +15,7 @@ namespace covey {
 namespace {
 
 template <class T>
-Field field_of(T Config::*member, std::function<std::optional<T>(const toml::node&)> parse) {
+Field field_of(T Config::* member, std::function<std::optional<T>(const toml::node&)> parse) {
   return {[=](const toml::node& node, Config& config) {
             std::optional<T> value = parse(node);
             if (value) config.*member = std::move(*value);
@@ -30,7 +30,7 @@ constexpr const char* kHoursAllowed =
 
 bool valid_name(std::string_view text) { return is_word(text, "-_.", 63); }
 
-Field text(std::string Config::*member, std::function<bool(const std::string&)> valid) {
+Field text(std::string Config::* member, std::function<bool(const std::string&)> valid) {
   return field_of<std::string>(member, [=](const toml::node& node) -> std::optional<std::string> {
     auto string = node.as_string();
     if (!string || !valid(string->get())) return std::nullopt;
@@ -48,12 +48,12 @@ bool kms_address(const std::string& s) {
   return is_private_url(s) && s.size() < 256 && s.find_first_of("?#@ ") == s.npos &&
          (path == s.npos || (s.compare(path, 4, "/v1/") == 0 && s.back() != '/'));
 }
-Field one_of(std::string Config::*member, std::vector<std::string> values) {
+Field one_of(std::string Config::* member, std::vector<std::string> values) {
   return text(member, [values](const std::string& s) {
     return std::find(values.begin(), values.end(), s) != values.end();
   });
 }
-Field size(uint64_t Config::*member, uint64_t min) {
+Field size(uint64_t Config::* member, uint64_t min) {
   return field_of<uint64_t>(member, [=](const toml::node& node) -> std::optional<uint64_t> {
     std::optional<uint64_t> value;
     if (auto number = node.as_integer(); number && number->get() >= 0)
@@ -64,7 +64,7 @@ Field size(uint64_t Config::*member, uint64_t min) {
     return value;
   });
 }
-Field count(uint64_t Config::*member, uint64_t min, uint64_t max) {
+Field count(uint64_t Config::* member, uint64_t min, uint64_t max) {
   return field_of<uint64_t>(member, [=](const toml::node& node) -> std::optional<uint64_t> {
     auto number = node.as_integer();
     if (!number || number->get() < 0) return std::nullopt;
@@ -73,7 +73,7 @@ Field count(uint64_t Config::*member, uint64_t min, uint64_t max) {
     return value;
   });
 }
-Field duration(std::chrono::seconds Config::*member, std::chrono::seconds min,
+Field duration(std::chrono::seconds Config::* member, std::chrono::seconds min,
                std::chrono::seconds max = std::chrono::seconds::max()) {
   using Seconds = std::chrono::seconds;
   return field_of<Seconds>(member, [=](const toml::node& node) -> std::optional<Seconds> {
@@ -84,7 +84,7 @@ Field duration(std::chrono::seconds Config::*member, std::chrono::seconds min,
   });
 }
 template <class T>
-Field parsed(T Config::*member, std::optional<T> (*parse)(std::string_view)) {
+Field parsed(T Config::* member, std::optional<T> (*parse)(std::string_view)) {
   return field_of<T>(member, [=](const toml::node& node) -> std::optional<T> {
     auto string = node.as_string();
     return string ? parse(string->get()) : std::nullopt;
@@ -95,14 +95,14 @@ std::optional<uint64_t> parse_repair_bandwidth(std::string_view text) {
   const std::optional<uint64_t> rate = parse_bandwidth(text);
   return rate && *rate > 0 && *rate < 256'000 / 8 ? std::nullopt : rate;
 }
-Field boolean(bool Config::*member) {
+Field boolean(bool Config::* member) {
   return field_of<bool>(member, [](const toml::node& node) -> std::optional<bool> {
     auto value = node.as_boolean();
     if (!value) return std::nullopt;
     return value->get();
   });
 }
-Field texts(std::vector<std::string> Config::*member, size_t min, size_t max,
+Field texts(std::vector<std::string> Config::* member, size_t min, size_t max,
             std::function<bool(const std::string&)> valid) {
   using Texts = std::vector<std::string>;
   return field_of<Texts>(member, [=](const toml::node& node) -> std::optional<Texts> {
@@ -125,7 +125,7 @@ bool advertised_host(const std::string& s) {
   return is_word(s, "-_.", kMemberHostBytesMax) && may_resolve(s + ":1");
 }
 // One host, or a list.
-Field hosts(std::vector<std::string> Config::*member) {
+Field hosts(std::vector<std::string> Config::* member) {
   Field field = texts(member, 1, kAdvertisedMax, advertised_host);
   field.take = [member, list = field.take](const toml::node& node, Config& config) {
     const auto* one = node.as_string();

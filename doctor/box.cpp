@@ -66,7 +66,7 @@ void open_files(const Config&, Notes& notes) {
 }
 
 void secret(const Config& config, Notes& notes) {
-  struct stat file {};
+  struct stat file{};
   const char* path = config.secret_file.c_str();
   if (::stat(path, &file) != 0) {
     const int error = errno;

@@ -104,7 +104,7 @@ std::string copied_one(const std::vector<std::string>& paths) {
 }
 
 fs::path sysfs_device(const Mount& mount, const std::string& folder) {
-  struct stat info {};
+  struct stat info{};
   if (::stat(folder.c_str(), &info) == 0 && major(info.st_dev) != 0)
     return fmt::format("/sys/dev/block/{}:{}", major(info.st_dev), minor(info.st_dev));
   std::error_code error;  // Btrfs reports a device number of its own
@@ -114,7 +114,7 @@ fs::path sysfs_device(const Mount& mount, const std::string& folder) {
 void disk(const Mount& mount, const std::string& folder, Notes& notes) {
   std::string label = fmt::format("{} ({} on {})", folder, mount.type, mount.source);
   file_system(mount, label, notes);
-  struct statvfs space {};
+  struct statvfs space{};
   ::statvfs(folder.c_str(), &space);
   double free = static_cast<double>(space.f_bavail) * static_cast<double>(space.f_frsize);
   double all = static_cast<double>(space.f_blocks) * static_cast<double>(space.f_frsize);

@@ -46,8 +46,7 @@ void add_box_ticks(api::BoxLoad& load) {
 void add_disk(const std::string& folder, api::BoxLoad& load) {
   constexpr size_t kBusyMs = 9;  // io_ticks
   const std::string source = mount_of(standing(folder)).source;
-  struct stat on_disk {
-  }, device{};
+  struct stat on_disk{}, device{};
   (void)::stat(folder.c_str(), &on_disk), (void)::stat(source.c_str(), &device);
   // The folders of btrfs have a number of their own, and /dev/root is no file.
   for (const dev_t number : {on_disk.st_dev, device.st_rdev}) {

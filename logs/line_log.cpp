@@ -24,7 +24,7 @@ std::string old_file(const std::string& path, uint64_t number) {
   return number == 0 ? path : fmt::format("{}.{}", path, number);
 }
 
-tl::unexpected<Error> failed(const char* what, const std::string& path) {
+std::unexpected<Error> failed(const char* what, const std::string& path) {
   return fail(ErrorCode::kIo, fmt::format("cannot {} {}: {}", what, path, std::strerror(errno)));
 }
 
@@ -130,7 +130,7 @@ Status LineLog::open() {
     return failed("make", folder);
   fd_ = ::open(place_.path.c_str(), O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC, 0640);
   if (fd_ < 0) return failed("open", place_.path);
-  struct stat now {};
+  struct stat now{};
   size_ = ::fstat(fd_, &now) == 0 ? static_cast<uint64_t>(now.st_size) : 0;
   return {};
 }

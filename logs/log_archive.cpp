@@ -32,7 +32,7 @@ struct CloseDir {
 
 std::string read_file(const std::string& path) {
   const Fd fd(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
-  struct stat now {};
+  struct stat now{};
   if (fd.value < 0 || ::fstat(fd.value, &now) != 0) return {};
   return read_up_to(fd.value, static_cast<size_t>(now.st_size));
 }
@@ -128,7 +128,7 @@ std::vector<LogArchive::OldFile> LogArchive::files() const {
     name.remove_prefix(name_.size() + 1), name.remove_suffix(kSuffix.size());
     OldFile file;
     const auto [rest, error] = std::from_chars(name.data(), name.data() + name.size(), file.number);
-    struct stat now {};
+    struct stat now{};
     if (error != std::errc() || rest != name.data() + name.size() ||
         ::stat(path_of(file.number).c_str(), &now) != 0)
       continue;

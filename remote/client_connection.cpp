@@ -296,7 +296,7 @@ Result<HttpReply> ClientConnection::fetch(HttpCall call, size_t body_bytes_max) 
     if (options_.status_only && !result() && reply().status != 0 && closes_after(reply()))
       end_with(ErrorCode::kCancelled, "the response body is not needed");
   }
-  if (!*result()) return tl::unexpected(result()->error());
+  if (!*result()) return std::unexpected(result()->error());
   return std::move(reply());
 }
 

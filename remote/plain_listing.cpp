@@ -87,7 +87,7 @@ Task<Result<XmlNode>> ask_document(S3Client& client, S3Call call, const char* ro
   reply.body = std::string(trim_space(reply.body));
   Result<XmlNode> document = parse_store_xml(reply.body);
   if (document && document->name == root) co_return document;
-  if (document && document->name == "Error") co_return tl::unexpected(error_of_answer(reply));
+  if (document && document->name == "Error") co_return std::unexpected(error_of_answer(reply));
   co_return fail(ErrorCode::kUnavailable,
                  "the remote store did not return a valid S3 response; check the address and port");
 }

@@ -11,7 +11,7 @@ namespace {
 
 constexpr size_t kS3AddressBytesMax = 300;
 
-tl::unexpected<Error> wrong_s3_address(std::string_view why) {
+std::unexpected<Error> wrong_s3_address(std::string_view why) {
   return fail(ErrorCode::kInvalid,
               fmt::format("{}; expected an address such as https://host:3900", why));
 }

@@ -142,7 +142,7 @@ Task<Result<S3Reply>> S3Client::open(S3Call request) {
   // The status counts even if the words are lost.
   Result<std::string> words = co_await read_answer_body(*reply.stream, kErrorBodyBytesMax);
   if (words) reply.body = *std::move(words);
-  co_return tl::unexpected(error_of_answer(reply, remote_.token_advice));
+  co_return std::unexpected(error_of_answer(reply, remote_.token_advice));
 }
 
 Task<Result<S3Reply>> S3Client::call(S3Call request) {

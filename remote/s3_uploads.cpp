@@ -70,7 +70,7 @@ Task<Result<std::vector<UploadThere>>> uploads_there(S3Client& client, std::stri
       co_await ask_document(client, std::move(call), "ListMultipartUploadsResult");
   std::vector<UploadThere> uploads;
   if (!list && is_declined(list.error())) co_return uploads;
-  if (!list) co_return tl::unexpected(list.error());
+  if (!list) co_return std::unexpected(list.error());
   for (const XmlNode& upload : list->children) {
     if (upload.name != "Upload" || uploads.size() == kUploadsLookedAtMax) continue;
     UploadThere found{bucket, listed_key(*list, upload), std::string(upload.value("UploadId"))};

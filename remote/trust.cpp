@@ -69,7 +69,7 @@ Result<SSL_CTX*> TargetTrust::context(const std::string& host) {
   if (!made) return fail(ErrorCode::kIo, "cannot initialize OpenSSL");
   if (Status applied = apply(made, host); !applied) {
     SSL_CTX_free(made);
-    return tl::unexpected(applied.error());
+    return std::unexpected(applied.error());
   }
   SSL_CTX_set_options(made, SSL_OP_IGNORE_UNEXPECTED_EOF);
   return context_ = made;

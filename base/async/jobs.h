@@ -50,7 +50,7 @@ std::function<Duration()> every(Duration pause);
 template <class T>
 Task<Status> outcome_of(Task<Result<T>> task) {
   Result<T> done = co_await std::move(task);
-  if (!done) co_return tl::unexpected<Error>(std::move(done).error());
+  if (!done) co_return std::unexpected<Error>(std::move(done).error());
   co_return Status();
 }
 

@@ -50,7 +50,7 @@ Task<Result<std::vector<T>>> together(std::vector<Task<Result<T>>> tasks) {
   std::vector<T> values;
   values.reserve(results.size());
   for (auto& result : results) {
-    if (!*result) co_return tl::unexpected<Error>(std::move(*result).error());
+    if (!*result) co_return std::unexpected<Error>(std::move(*result).error());
     values.push_back(std::move(**result));
   }
   co_return values;
@@ -65,8 +65,8 @@ Task<Result<std::pair<A, B>>> together(Task<Result<A>> a, Task<Result<B>> b) {
   scope.spawn(detail::run_into(std::move(a), first));
   scope.spawn(detail::run_into(std::move(b), second));
   co_await scope.join();
-  if (!*first) co_return tl::unexpected<Error>(std::move(*first).error());
-  if (!*second) co_return tl::unexpected<Error>(std::move(*second).error());
+  if (!*first) co_return std::unexpected<Error>(std::move(*first).error());
+  if (!*second) co_return std::unexpected<Error>(std::move(*second).error());
   co_return std::pair<A, B>(std::move(**first), std::move(**second));
 }
 

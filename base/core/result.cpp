@@ -13,14 +13,14 @@ Error& Error::operator=(const Error&) = default;
 Error& Error::operator=(Error&&) noexcept = default;
 Error::~Error() = default;
 
-tl::unexpected<Error> fail(ErrorCode code, const char* message) { return fail(code, message, {}); }
+std::unexpected<Error> fail(ErrorCode code, const char* message) { return fail(code, message, {}); }
 
-tl::unexpected<Error> fail(ErrorCode code, std::string message) {
+std::unexpected<Error> fail(ErrorCode code, std::string message) {
   return fail(code, std::move(message), {});
 }
 
-tl::unexpected<Error> fail(ErrorCode code, std::string message, std::string detail) {
-  return tl::unexpected<Error>(Error{code, std::move(message), std::move(detail)});
+std::unexpected<Error> fail(ErrorCode code, std::string message, std::string detail) {
+  return std::unexpected<Error>(Error{code, std::move(message), std::move(detail)});
 }
 
 void no_value(const Error& error) { check_failed(to_string(error).c_str(), __FILE__, __LINE__); }

@@ -7,10 +7,10 @@
 #pragma once
 
 #include <cstdint>
+#include <expected>
 #include <new>
 #include <string>
 #include <string_view>
-#include <tl/expected.hpp>
 #include <type_traits>
 #include <utility>
 
@@ -88,12 +88,13 @@ class [[nodiscard]] Result {
 
   Result() : value_() {}
   template <class U = T>
-  requires(!std::is_same_v<std::remove_cvref_t<U>, Result> &&
-           std::is_constructible_v<T, U>) explicit(!std::is_convertible_v<U, T>) Result(U&& value)
-      : value_(static_cast<U&&>(value)) {}
-  Result(const tl::unexpected<Error>& failure) : error_(failure.value()), ok_(false) {}
-  Result(tl::unexpected<Error>&& failure) : error_(std::move(failure.value())), ok_(false) {}
-  Result(const Result& other) requires std::is_copy_constructible_v<T> : ok_(other.ok_) {
+    requires(!std::is_same_v<std::remove_cvref_t<U>, Result> && std::is_constructible_v<T, U>)
+  explicit(!std::is_convertible_v<U, T>) Result(U&& value) : value_(static_cast<U&&>(value)) {}
+  Result(const std::unexpected<Error>& failure) : error_(failure.error()), ok_(false) {}
+  Result(std::unexpected<Error>&& failure) : error_(std::move(failure.error())), ok_(false) {}
+  Result(const Result& other)
+    requires std::is_copy_constructible_v<T>
+      : ok_(other.ok_) {
     if (ok_)
       new (&value_) T(other.value_);
     else
@@ -160,16 +161,16 @@ class [[nodiscard]] Result<void> : public Result<NoValue> {
   using value_type = void;
 
   Result() {}  // NOLINT(modernize-use-equals-default): that would fill an unused Error with zeros
-  Result(const tl::unexpected<Error>& failure) : Result<NoValue>(failure) {}
-  Result(tl::unexpected<Error>&& failure) : Result<NoValue>(std::move(failure)) {}
+  Result(const std::unexpected<Error>& failure) : Result<NoValue>(failure) {}
+  Result(std::unexpected<Error>&& failure) : Result<NoValue>(std::move(failure)) {}
 };
 
 using Status = Result<void>;
 
 // Overloads instead of default arguments, so that callers do not build and destroy the strings.
-tl::unexpected<Error> fail(ErrorCode code, const char* message = "");
-tl::unexpected<Error> fail(ErrorCode code, std::string message);
-tl::unexpected<Error> fail(ErrorCode code, std::string message, std::string detail);
+std::unexpected<Error> fail(ErrorCode code, const char* message = "");
+std::unexpected<Error> fail(ErrorCode code, std::string message);
+std::unexpected<Error> fail(ErrorCode code, std::string message, std::string detail);
 
 // "not_found: no such key".
 std::string to_string(const Error& error);
@@ -178,13 +179,13 @@ std::string to_string(const Error& error);
 
 #define COVEY_CAT_(a, b) a##b
 #define COVEY_CAT(a, b) COVEY_CAT_(a, b)
-#define COVEY_TRY_(tmp, ret, decl, ...)                                 \
-  auto tmp = __VA_ARGS__;                                               \
-  if (!tmp) ret tl::unexpected<::covey::Error>(std::move(tmp).error()); \
+#define COVEY_TRY_(tmp, ret, decl, ...)                                  \
+  auto tmp = __VA_ARGS__;                                                \
+  if (!tmp) ret std::unexpected<::covey::Error>(std::move(tmp).error()); \
   decl = *std::move(tmp)
 #define COVEY_TRY_STATUS_(tmp, ret, ...) \
   auto tmp = __VA_ARGS__;                \
-  if (!tmp) ret tl::unexpected<::covey::Error>(std::move(tmp).error())
+  if (!tmp) ret std::unexpected<::covey::Error>(std::move(tmp).error())
 
 #define TRY(decl, ...) COVEY_TRY_(COVEY_CAT(try_, __LINE__), return, decl, __VA_ARGS__)
 #define CO_TRY(decl, ...) COVEY_TRY_(COVEY_CAT(try_, __LINE__), co_return, decl, __VA_ARGS__)

@@ -18,7 +18,7 @@ namespace {
 constexpr size_t kHostBytesMax = 253;  // of a DNS name
 constexpr size_t kResolvedMax = 16;
 
-tl::unexpected<Error> bad_address(std::string_view text) {
+std::unexpected<Error> bad_address(std::string_view text) {
   return fail(ErrorCode::kInvalid, fmt::format("invalid address '{}': expected HOST:PORT, for "
                                                "example 192.168.1.7:3901 or [fd00::7]:3901",
                                                text.substr(0, 300)));

@@ -11,7 +11,7 @@
 
 namespace covey {
 
-tl::unexpected<Error> file_error(std::string_view verb, const std::string& path) {
+std::unexpected<Error> file_error(std::string_view verb, const std::string& path) {
   const ErrorCode code = file_error_code(errno);
   const std::string why = std::generic_category().message(errno);
   return fail(code, fmt::format("cannot {} {}: {}", verb, path, why));

@@ -22,7 +22,7 @@ struct Fd {
 };
 
 // "cannot VERB PATH" with the reason in errno. The errors of all three: kNoSpace, kIo.
-tl::unexpected<Error> file_error(std::string_view verb, const std::string& path);
+std::unexpected<Error> file_error(std::string_view verb, const std::string& path);
 Status sync_folder(const std::string& path);
 // Replaces the file atomically, with mode 0600. The new name is durable after sync_folder().
 Status write_synced(const std::string& path, const std::string& text);

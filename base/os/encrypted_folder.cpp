@@ -25,7 +25,7 @@ class Folder {
 
   int fd() const { return fd_.value; }
   // What errno says of a call that failed.
-  tl::unexpected<Error> failure(const std::string& what) const {
+  std::unexpected<Error> failure(const std::string& what) const {
     const int error = errno;
     if (error == ENOTTY || error == EOPNOTSUPP)
       return fail(ErrorCode::kNotImplemented,

@@ -58,7 +58,7 @@ Status write_anew(const std::string& path) {
   const std::string fresh = path + ".new";
   ::unlink(fresh.c_str());
   Fd from(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
-  struct stat info {};
+  struct stat info{};
   if (from.value < 0 || ::fstat(from.value, &info) != 0) return file_error("open", path);
   Fd to(::open(fresh.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, info.st_mode & 0777));
   if (to.value < 0) return file_error("create", fresh);
@@ -74,7 +74,7 @@ Status write_anew(const std::string& path) {
 }
 
 bool has_room(const std::string& folder, uint64_t bytes) {
-  struct statfs space {};
+  struct statfs space{};
   return ::statfs(folder.c_str(), &space) == 0 &&
          uint64_t{space.f_bavail} * static_cast<uint64_t>(space.f_bsize) >= bytes + kSpaceLeftMin;
 }
@@ -88,7 +88,7 @@ CopyOnWrite copy_on_write(uint64_t file_system) {
 }
 
 CopyOnWrite copy_on_write_at(const std::string& path) {
-  struct statfs info {};
+  struct statfs info{};
   if (::statfs(path.c_str(), &info) != 0) return CopyOnWrite::kNever;
   return copy_on_write(static_cast<uint32_t>(info.f_type));
 }

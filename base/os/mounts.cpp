@@ -88,8 +88,7 @@ std::string missing_mount(const std::string& path) {
   const std::string wanted = error ? "" : wanted_mount(text_of_file("/etc/fstab"), whole);
   if (wanted.empty() || mount_of(wanted).point == wanted) return "";
   // Somebody may have mounted it further down. A service sees its own folders as mounts, too.
-  struct stat here {
-  }, root{};
+  struct stat here{}, root{};
   const bool other = is_below(mount_of(whole).point, wanted) && ::stat(whole.c_str(), &here) == 0 &&
                      ::stat("/", &root) == 0 && here.st_dev != root.st_dev;
   return other ? "" : wanted;

@@ -17,25 +17,25 @@ namespace covey {
 namespace {
 
 Status remove_blocking(const std::string& path) {
-  if (::remove(path.c_str()) != 0) return tl::unexpected(disk_error("remove", path, errno));
+  if (::remove(path.c_str()) != 0) return std::unexpected(disk_error("remove", path, errno));
   return {};
 }
 
 Status rename_blocking(const std::string& from, const std::string& to) {
   if (::rename(from.c_str(), to.c_str()) != 0)
-    return tl::unexpected(disk_error("rename", from + " to " + to, errno));
+    return std::unexpected(disk_error("rename", from + " to " + to, errno));
   return {};
 }
 
 Status sync_dir_blocking(const std::string& path) {
   int fd = ::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-  if (fd < 0) return tl::unexpected(disk_error("open directory", path, errno));
+  if (fd < 0) return std::unexpected(disk_error("open directory", path, errno));
   int error_number = fsync(fd) == 0 ? 0 : errno;
   close(fd);
   if (error_number != 0) {
     Error error = disk_error("sync directory", path, error_number);
     error.code = ErrorCode::kIo;
-    return tl::unexpected(std::move(error));
+    return std::unexpected(std::move(error));
   }
   return {};
 }
@@ -48,7 +48,7 @@ Status make_dir_blocking(const std::string& path) {
     std::string folder = path.substr(0, end);
     bool made = mkdir(folder.c_str(), 0700) == 0;
     if (!made && errno != EEXIST)
-      return tl::unexpected(disk_error("create directory", folder, errno));
+      return std::unexpected(disk_error("create directory", folder, errno));
     if (!made && end < path.size()) continue;
     size_t slash = folder.rfind('/');
     std::string parent =
@@ -58,14 +58,14 @@ Status make_dir_blocking(const std::string& path) {
   }
   struct stat info;
   if (stat(path.c_str(), &info) != 0)
-    return tl::unexpected(disk_error("create directory", path, errno));
-  if (!S_ISDIR(info.st_mode)) return tl::unexpected(disk_error("create directory", path, ENOTDIR));
+    return std::unexpected(disk_error("create directory", path, errno));
+  if (!S_ISDIR(info.st_mode)) return std::unexpected(disk_error("create directory", path, ENOTDIR));
   return {};
 }
 
 Result<std::vector<std::string>> list_blocking(const std::string& path) {
   DIR* folder = opendir(path.c_str());
-  if (!folder) return tl::unexpected(disk_error("list", path, errno));
+  if (!folder) return std::unexpected(disk_error("list", path, errno));
   std::vector<std::string> names;
   errno = 0;
   while (dirent* entry = readdir(folder)) {
@@ -75,7 +75,7 @@ Result<std::vector<std::string>> list_blocking(const std::string& path) {
   }
   int error_number = errno;
   closedir(folder);
-  if (error_number != 0) return tl::unexpected(disk_error("list", path, error_number));
+  if (error_number != 0) return std::unexpected(disk_error("list", path, error_number));
   std::sort(names.begin(), names.end());
   return names;
 }
@@ -83,7 +83,7 @@ Result<std::vector<std::string>> list_blocking(const std::string& path) {
 Result<DiskSpace> space_blocking(const std::string& path) {
   struct statvfs info;
   if (statvfs(path.c_str(), &info) != 0)
-    return tl::unexpected(disk_error("determine the free space of", path, errno));
+    return std::unexpected(disk_error("determine the free space of", path, errno));
   return DiskSpace{.total_bytes = uint64_t{info.f_frsize} * info.f_blocks,
                    .free_bytes = uint64_t{info.f_frsize} * info.f_bavail};
 }

@@ -90,12 +90,12 @@ Result<std::unique_ptr<File>> OsFile::open(Pool& io, std::string path, Disk::Ope
   do {
     fd = ::open(path.c_str(), flags, 0600);
   } while (fd < 0 && errno == EINTR);
-  if (fd < 0) return tl::unexpected(disk_error("open", path, errno));
+  if (fd < 0) return std::unexpected(disk_error("open", path, errno));
   struct stat info;
   if (fstat(fd, &info) != 0 || !S_ISREG(info.st_mode)) {
     int error_number = S_ISREG(info.st_mode) ? errno : EISDIR;
     close(fd);
-    return tl::unexpected(disk_error("open", path, error_number));
+    return std::unexpected(disk_error("open", path, error_number));
   }
   return std::unique_ptr<File>(
       new OsFile(io, std::move(path), fd, static_cast<uint64_t>(info.st_size), direct_from_bytes));
@@ -130,7 +130,7 @@ Result<Blob> OsFile::read_rest(Buffer buffer, size_t got, uint64_t offset, size_
   while (got < size_bytes) {
     ssize_t n = pread(fd_, buffer.get() + got, size_bytes - got, static_cast<off_t>(offset + got));
     if (n < 0 && errno == EINTR) continue;
-    if (n < 0) return tl::unexpected(disk_error("read", path_, errno));
+    if (n < 0) return std::unexpected(disk_error("read", path_, errno));
     if (n == 0) break;
     got += static_cast<size_t>(n);
   }
@@ -180,7 +180,7 @@ Result<Blob> OsFile::read_direct(uint64_t offset, size_t size_bytes) {
   while (got < wanted) {
     ssize_t n = pread(fd, buffer.get() + got, whole - got, static_cast<off_t>(begin + got));
     if (n < 0 && errno == EINTR) continue;
-    if (n < 0 && errno != EINVAL) return tl::unexpected(disk_error("read", path_, errno));
+    if (n < 0 && errno != EINVAL) return std::unexpected(disk_error("read", path_, errno));
     if (n < 0) direct_refused_.store(true);
     if (n <= 0) break;
     got += static_cast<size_t>(n);
@@ -241,7 +241,7 @@ std::optional<Status> OsFile::write_direct(uint64_t offset, const std::vector<Bl
         direct_refused_.store(true);
         return std::nullopt;
       }
-      if (n < 0) return tl::unexpected(disk_error("write", path_, errno));
+      if (n < 0) return std::unexpected(disk_error("write", path_, errno));
       // After a call cut short the rest begins where it may; some bytes are written twice.
       size_t end = done + static_cast<size_t>(n);
       if (end < part) end = static_cast<size_t>(round_down(end, kDirectAlign));
@@ -265,7 +265,7 @@ Status OsFile::write_cached(uint64_t offset, const std::vector<Blob>& pieces) {
     ssize_t n =
         pwritev(fd_, parts.data(), static_cast<int>(parts.size()), static_cast<off_t>(offset));
     if (n < 0 && errno == EINTR) continue;
-    if (n < 0) return tl::unexpected(disk_error("write", path_, errno));
+    if (n < 0) return std::unexpected(disk_error("write", path_, errno));
     offset += static_cast<uint64_t>(n);
     for (size_t left = static_cast<size_t>(n); left > 0;) {
       size_t step = std::min(left, pieces[first].size() - skip);
@@ -282,7 +282,7 @@ Status OsFile::sync_blocking() {
   if (fdatasync(fd_) != 0) {
     Error error = disk_error("sync", path_, errno);
     error.code = ErrorCode::kIo;
-    return tl::unexpected(std::move(error));
+    return std::unexpected(std::move(error));
   }
   return {};
 }
@@ -293,7 +293,7 @@ Status OsFile::allocate_blocking(uint64_t size_bytes) {
     error_number = posix_fallocate(fd_, 0, static_cast<off_t>(size_bytes));
   } while (error_number == EINTR);
   if (error_number != 0)
-    return tl::unexpected(disk_error("reserve space for", path_, error_number));
+    return std::unexpected(disk_error("reserve space for", path_, error_number));
   grow_to(size_bytes);
   return {};
 }
@@ -303,7 +303,7 @@ Status OsFile::truncate_blocking(uint64_t size_bytes) {
   do {
     rc = ftruncate(fd_, static_cast<off_t>(size_bytes));
   } while (rc != 0 && errno == EINTR);
-  if (rc != 0) return tl::unexpected(disk_error("truncate", path_, errno));
+  if (rc != 0) return std::unexpected(disk_error("truncate", path_, errno));
   size_bytes_.store(size_bytes);
   return {};
 }

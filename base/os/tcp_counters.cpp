@@ -42,7 +42,7 @@ std::vector<TcpCounters> tcp_counters() {
     const int fd = parse_number<int>(at->path().filename().native()).value_or(-1);
     KernelTcpInfo info{};
     socklen_t size = sizeof info;
-    struct stat file {};
+    struct stat file{};
     if (::getsockopt(fd, IPPROTO_TCP, TCP_INFO, &info, &size) != 0 || ::fstat(fd, &file) != 0)
       continue;
     Address peer = peer_of(fd);

@@ -36,7 +36,7 @@ SocketName socket_name(const Address& address) {
   return name;
 }
 
-tl::unexpected<Error> socket_error(int error) {
+std::unexpected<Error> socket_error(int error) {
   return fail(ErrorCode::kUnavailable, std::strerror(error));
 }
 
@@ -129,7 +129,7 @@ Task<Status> Socket::wait(uv_poll_event event, TimePoint deadline) {
 Task<Result<SocketRef>> Socket::accept() {
   for (;;) {
     const Status ready = co_await wait(UV_READABLE, owner_.loop_.after(std::chrono::hours(24)));
-    if (ready.is(ErrorCode::kUnavailable)) co_return tl::unexpected<Error>(ready.error());
+    if (ready.is(ErrorCode::kUnavailable)) co_return std::unexpected<Error>(ready.error());
     const int fd = ::accept4(fd_, nullptr, nullptr, SOCK_CLOEXEC | SOCK_NONBLOCK);
     if (fd >= 0 && !is_of_another_process(fd)) co_return owner_.adopt(fd);
     if (fd >= 0)

@@ -28,7 +28,7 @@ Status LayoutRegister::load() {
   TRY(auto stored, load_layout(kv_));
   if (!stored) return {};
   if (stored->level > knows_level_)
-    return tl::unexpected<Error>(outdated_release(stored->level, knows_level_));
+    return std::unexpected<Error>(outdated_release(stored->level, knows_level_));
   bytes_ = encode_layout_state(*stored);
   digest_ = XXH3_64bits(bytes_.data(), bytes_.size());
   // Rows written while joint count as well after a restart: that errs on the safe side.
@@ -60,7 +60,7 @@ Task<Status> LayoutRegister::adopt_in_turn(LayoutState chosen) {
                                            "; clusters cannot be merged");
   if (state_ && chosen.epoch <= state_->epoch) co_return Status();
   if (chosen.level > knows_level_)
-    co_return tl::unexpected<Error>(outdated_release(chosen.level, knows_level_));
+    co_return std::unexpected<Error>(outdated_release(chosen.level, knows_level_));
   co_await load_layout_rows(kv_);
   CO_TRY(PartitionSet leaving, co_await enter_and_leave(chosen));
   CO_TRY_STATUS(co_await store_layout(kv_, chosen, std::move(leaving)));
@@ -112,7 +112,7 @@ Task<Result<PeerMessage>> LayoutRegister::serve(NodeId from, PeerMessage request
   co_await turn_.acquire();
   Result<LayoutReply> reply = co_await answer(std::move(asked));
   turn_.release();
-  if (!reply) co_return tl::unexpected<Error>(std::move(reply).error());
+  if (!reply) co_return std::unexpected<Error>(std::move(reply).error());
   // Outside the turn, since it may take a while: nobody's vote waits for it.
   bool report = ask == LayoutAsk::kReport || ask == LayoutAsk::kSizes || ask == LayoutAsk::kLeaving;
   if (report && reporter_ && reply->state == base) {
@@ -153,7 +153,7 @@ Status LayoutRegister::may_follow(const LayoutState& value) const {
     return fail(ErrorCode::kInvalid,
                 "the proposed layout is not the successor of the current layout");
   if (value.level > knows_level_)
-    return tl::unexpected<Error>(outdated_release(value.level, knows_level_));
+    return std::unexpected<Error>(outdated_release(value.level, knows_level_));
   if (!state_->current.find(self_))
     return fail(ErrorCode::kInvalid, "this node is not a member and cannot vote");
   if (may_vote_ && !may_vote_())

@@ -8,7 +8,7 @@ namespace covey {
 namespace {
 
 std::string names_of(const std::vector<RecoveryPlan::Node>& nodes,
-                     bool RecoveryPlan::Node::*flag = &RecoveryPlan::Node::lost) {
+                     bool RecoveryPlan::Node::* flag = &RecoveryPlan::Node::lost) {
   std::string names;
   for (const auto& node : nodes)
     if (node.*flag) names += (names.empty() ? "" : " ") + node.name;

@@ -51,7 +51,7 @@ Status save_members(const std::string& path, const std::vector<KnownMember>& mem
 Result<std::vector<KnownMember>> load_members(const std::string& path) {
   auto text = read_private(path);
   if (text.is(ErrorCode::kNotFound)) return std::vector<KnownMember>();
-  if (!text) return tl::unexpected<Error>(text.error());
+  if (!text) return std::unexpected<Error>(text.error());
   auto members = decode_members(*text);
   if (!members) return fail(ErrorCode::kCorrupt, path + " is damaged");
   return std::move(*members);

@@ -81,7 +81,7 @@ Error malformed(std::string what) {
 Result<std::vector<Member>> read_members(Reader& r, uint8_t format) {
   uint64_t count = r.varint();
   if (!r.ok() || count == 0 || count > kNodesMax)
-    return tl::unexpected<Error>(malformed("member count"));
+    return std::unexpected<Error>(malformed("member count"));
   std::vector<Member> members;
   std::set<std::string_view> names;
   for (uint64_t i = 0; i < count; ++i) {
@@ -92,9 +92,9 @@ Result<std::vector<Member>> read_members(Reader& r, uint8_t format) {
     const uint8_t arbiter = format >= kFormatWithRoles ? r.u8() : 0;
     if (!r.ok() || !id || arbiter > 1 || name.size() > kLabelBytesMax ||
         zone.size() > kLabelBytesMax || member.capacity_bytes == 0 || !names.insert(name).second)
-      return tl::unexpected<Error>(malformed("member"));
+      return std::unexpected<Error>(malformed("member"));
     if (!members.empty() && !(members.back().id < *id))
-      return tl::unexpected<Error>(malformed("members out of order"));
+      return std::unexpected<Error>(malformed("members out of order"));
     member.id = *id;
     member.name = name;
     member.zone = zone;
@@ -107,10 +107,10 @@ Result<std::vector<Member>> read_members(Reader& r, uint8_t format) {
 Result<std::vector<NodeId>> read_ids(Reader& r, size_t most, const char* what) {
   std::vector<NodeId> ids;
   uint64_t count = r.varint();
-  if (!r.ok() || count > most) return tl::unexpected<Error>(malformed(what));
+  if (!r.ok() || count > most) return std::unexpected<Error>(malformed(what));
   for (uint64_t i = 0; i < count; ++i) {
     auto id = NodeId::from_bytes(r.raw(NodeId::kSize));
-    if (!id) return tl::unexpected<Error>(malformed(what));
+    if (!id) return std::unexpected<Error>(malformed(what));
     ids.push_back(*id);
   }
   return ids;
@@ -119,11 +119,11 @@ Result<std::vector<NodeId>> read_ids(Reader& r, size_t most, const char* what) {
 Status read_recovery(Reader& r, LayoutState& state) {
   uint64_t former = r.varint();
   if (!r.ok() || former > kFormerClustersMax)
-    return tl::unexpected<Error>(malformed("former clusters"));
+    return std::unexpected<Error>(malformed("former clusters"));
   for (uint64_t i = 0; i < former; ++i) {
     auto cluster = ClusterId::from_bytes(r.raw(ClusterId::kSize));
     uint32_t epoch = r.u32();
-    if (!r.ok() || !cluster) return tl::unexpected<Error>(malformed("former clusters"));
+    if (!r.ok() || !cluster) return std::unexpected<Error>(malformed("former clusters"));
     state.former.push_back({*cluster, epoch});
   }
   TRY(state.lost, read_ids(r, kNodesMax, "lost nodes"));
@@ -134,13 +134,13 @@ template <class Node>
 Result<std::vector<Node>> read_named(Reader& r, size_t most, const char* what) {
   std::vector<Node> nodes;
   const uint64_t count = r.varint();
-  if (!r.ok() || count > most) return tl::unexpected<Error>(malformed(what));
+  if (!r.ok() || count > most) return std::unexpected<Error>(malformed(what));
   for (uint64_t i = 0; i < count; ++i) {
     const auto id = NodeId::from_bytes(r.raw(NodeId::kSize));
     const std::string_view name = r.bytes();
     if (!r.ok() || !id || name.size() > kLabelBytesMax ||
         std::ranges::count(nodes, *id, &Node::id) > 0)
-      return tl::unexpected<Error>(malformed(what));
+      return std::unexpected<Error>(malformed(what));
     nodes.push_back({*id, std::string(name)});
   }
   return nodes;
@@ -150,7 +150,7 @@ Result<std::vector<uint8_t>> read_columns(Reader& r) {
   constexpr uint8_t kAll[kColumns] = {0, 1, 2};
   std::vector<uint8_t> columns{r.u8(), r.u8(), r.u8()};
   if (!std::is_permutation(columns.begin(), columns.end(), kAll))
-    return tl::unexpected<Error>(malformed("columns"));
+    return std::unexpected<Error>(malformed("columns"));
   return columns;
 }
 
@@ -161,12 +161,12 @@ Result<Layout> read_layout(Reader& r, uint8_t format, bool has_columns) {
   layout.copies = r.u8();
   TRY(layout.members, read_members(r, format));
   if (layout.copies == 0 || layout.copies > kCopiesMax || layout.copies > layout.members.size())
-    return tl::unexpected<Error>(malformed("copies"));
+    return std::unexpected<Error>(malformed("copies"));
   const uint64_t least = counted ? 1 + kReplicaBytesMin : layout.copies * kReplicaBytesMin;
   uint64_t partitions = r.varint();
   if (!r.ok() || partitions == 0 || partitions > kPartitionsMax ||
       r.rest().size() < partitions * least)
-    return tl::unexpected<Error>(malformed("partition count"));
+    return std::unexpected<Error>(malformed("partition count"));
   layout.assignment.resize(partitions);
   layout.since.resize(partitions);
   const PartitionId buckets = buckets_partition(layout.partitions());
@@ -175,14 +175,14 @@ Result<Layout> read_layout(Reader& r, uint8_t format, bool has_columns) {
     const bool more = format >= kFormatWithBucketCopies && p == buckets;
     const uint32_t count = counted ? r.u8() : layout.copies;
     if (count == 0 || count > (more ? kBucketCopies : layout.copies))
-      return tl::unexpected<Error>(malformed("replicas"));
+      return std::unexpected<Error>(malformed("replicas"));
     for (uint32_t i = 0; i < count; ++i) {
       uint16_t index = r.u16();
       uint64_t since = r.varint();
-      if (since > UINT32_MAX) return tl::unexpected<Error>(malformed("tenure"));
-      if (index >= layout.members.size()) return tl::unexpected<Error>(malformed("replica index"));
+      if (since > UINT32_MAX) return std::unexpected<Error>(malformed("tenure"));
+      if (index >= layout.members.size()) return std::unexpected<Error>(malformed("replica index"));
       for (uint16_t other : replicas)
-        if (other == index) return tl::unexpected<Error>(malformed("duplicate replica"));
+        if (other == index) return std::unexpected<Error>(malformed("duplicate replica"));
       replicas.push_back(index);
       layout.since[p].push_back(static_cast<uint32_t>(since));
     }
@@ -190,7 +190,7 @@ Result<Layout> read_layout(Reader& r, uint8_t format, bool has_columns) {
     if (!has_columns || !can_have_columns(layout, static_cast<PartitionId>(p))) continue;
     TRY(layout.columns.back(), read_columns(r));
   }
-  if (!r.ok()) return tl::unexpected<Error>(malformed("assignment"));
+  if (!r.ok()) return std::unexpected<Error>(malformed("assignment"));
   return layout;
 }
 
@@ -248,7 +248,7 @@ std::string encode_layout_state(const LayoutState& state) {
 }
 
 Result<LayoutState> decode_layout_state(std::string_view bytes) {
-  if (bytes.size() < 1 + kChecksumBytes) return tl::unexpected<Error>(malformed("too short"));
+  if (bytes.size() < 1 + kChecksumBytes) return std::unexpected<Error>(malformed("too short"));
   std::string_view body = bytes.substr(0, bytes.size() - kChecksumBytes);
   Reader sum(bytes.substr(body.size()));
   Reader r(body);
@@ -256,22 +256,22 @@ Result<LayoutState> decode_layout_state(std::string_view bytes) {
   const uint8_t format = r.u8();
   if (format >= kFormat) state.level = r.u32();
   if (format > kFormatWithEvicted)
-    return tl::unexpected<Error>(outdated_release(state.level, kClusterLevel));
-  if (format < kFormatWithoutRecovery) return tl::unexpected<Error>(malformed("format"));
+    return std::unexpected<Error>(outdated_release(state.level, kClusterLevel));
+  if (format < kFormatWithoutRecovery) return std::unexpected<Error>(malformed("format"));
   if (sum.u64() != XXH3_64bits(body.data(), body.size()))
-    return tl::unexpected<Error>(malformed("checksum"));
+    return std::unexpected<Error>(malformed("checksum"));
   auto cluster = ClusterId::from_bytes(r.raw(ClusterId::kSize));
   state.epoch = r.u32();
   uint8_t joint = r.u8();
   const uint8_t columns = format >= kFormatWithRoles ? r.u8() : format == kFormatWithColumns;
   if (!r.ok() || !cluster || state.epoch == 0 || state.level == 0 || joint > 1 || columns > 1)
-    return tl::unexpected<Error>(malformed("header"));
+    return std::unexpected<Error>(malformed("header"));
   state.cluster = *cluster;
   TRY(state.current, read_layout(r, format, columns == 1));
   if (joint) {
     TRY(Layout next, read_layout(r, format, columns == 1));
     if (next.partitions() != state.current.partitions())
-      return tl::unexpected<Error>(malformed("partition counts differ"));
+      return std::unexpected<Error>(malformed("partition counts differ"));
     state.next = std::move(next);
   }
   TRY(state.departed, read_ids(r, kDepartedMax, "departed"));
@@ -285,8 +285,8 @@ Result<LayoutState> decode_layout_state(std::string_view bytes) {
     TRY(state.evicted, read_named<EvictedNode>(r, kEvictedMax, "evicted nodes"));
   }
   if (std::max(format, kFormat) != format_of(state))
-    return tl::unexpected<Error>(malformed("replicas"));
-  if (!r.done()) return tl::unexpected<Error>(malformed("trailing bytes"));
+    return std::unexpected<Error>(malformed("replicas"));
+  if (!r.done()) return std::unexpected<Error>(malformed("trailing bytes"));
   return state;
 }
 

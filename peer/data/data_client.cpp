@@ -25,7 +25,7 @@ Task<void> DataClient::run(Address address) {
   auto connection = co_await connect(std::move(address));
   Status ended;
   if (!connection) {
-    ended = tl::unexpected<Error>(connection.error());
+    ended = std::unexpected<Error>(connection.error());
   } else if (resets == resets_) {
     connection_ = *connection;
     const TimePoint began = clock_.now();
@@ -56,7 +56,7 @@ Task<Result<std::shared_ptr<DataConnection>>> DataClient::connect(Address addres
                                                      FrameCipher(grant->aes, grant->requests),
                                                      FrameCipher(grant->aes, grant->replies));
   const auto first = co_await connection->receive(deadline);  // shows that the peer has the keys
-  if (!first) co_return tl::unexpected<Error>(first.error());
+  if (!first) co_return std::unexpected<Error>(first.error());
   co_return connection;
 }
 
@@ -66,7 +66,7 @@ Task<Status> DataClient::take_replies(std::shared_ptr<DataConnection> connection
     auto reply = co_await connection->receive(clock_.after(kDataIdle));
     if (reply.is(ErrorCode::kTimeout) && calls_.empty()) co_return Status();
     if (reply.is(ErrorCode::kTimeout)) continue;
-    if (!reply) co_return tl::unexpected<Error>(reply.error());
+    if (!reply) co_return std::unexpected<Error>(reply.error());
     const auto found = calls_.find(reply->entry.id());
     if (found == calls_.end()) continue;  // past its deadline
     found->second->reply = std::move(*reply);

@@ -173,7 +173,7 @@ Task<Result<PeerMessage>> Link::call(PeerService service, PeerMessage request, T
   if (usable && watch_timer_ == 0) watch(false);
   std::optional<Result<PeerMessage>> result;
   if (!usable) {
-    result = tl::unexpected<Error>(usable.error());
+    result = std::unexpected<Error>(usable.error());
   } else if (in_flight() >= kPeerCallsInFlightMax) {
     result = fail(ErrorCode::kOverloaded,
                   fmt::format("too many requests to node {} are in progress", node_name(peer_)));

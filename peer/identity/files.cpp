@@ -33,7 +33,7 @@ Result<std::string> read_private(const std::string& path) {
     ErrorCode code = errno == ENOENT ? ErrorCode::kNotFound : ErrorCode::kIo;
     return fail(code, fmt::format("cannot read {}: {}", path, errno_text()));
   }
-  struct stat info {};
+  struct stat info{};
   if (::fstat(fd.value, &info) != 0) return fail(ErrorCode::kIo, path + ": " + errno_text());
   // With `fsGroup`, Kubernetes runs the equivalent of chmod -R g+rw on a volume at each start.
   if ((info.st_mode & 067) == 060 && ::fchmod(fd.value, 0600) == 0) (void)::fstat(fd.value, &info);
@@ -162,7 +162,7 @@ Result<NodeIdentity> load_or_create_identity(const std::string& path) {
     TRY_STATUS(write_private(path, hex_encode(as_text(fresh.seed)) + "\n"));
     return fresh;
   }
-  if (!text) return tl::unexpected<Error>(text.error());
+  if (!text) return std::unexpected<Error>(text.error());
   auto seed = ClusterSecret::parse(decode_saved_text(*text));
   if (!seed)
     return fail(

@@ -27,7 +27,7 @@ using Extension = std::unique_ptr<X509_EXTENSION, Free<X509_EXTENSION_free>>;
 
 constexpr const char* kIssuer = "covey cluster";
 
-tl::unexpected<Error> openssl_failed(std::string_view what) {
+std::unexpected<Error> openssl_failed(std::string_view what) {
   char text[256] = "unknown";
   ERR_error_string_n(ERR_get_error(), text, sizeof text);
   return fail(ErrorCode::kIo, "OpenSSL: " + std::string(what) + ": " + text);

@@ -127,7 +127,7 @@ Task<Result<json>> KmsClient::ask(std::string verb, std::string service_key, jso
   question.json = body.dump();
   CO_TRY(WebAnswer answer, co_await send(std::move(question)));
   if (answer.status != 200)
-    co_return tl::unexpected<Error>(refusal(answer, service_key, verb == "decrypt"));
+    co_return std::unexpected<Error>(refusal(answer, service_key, verb == "decrypt"));
   json said = json::parse(answer.body, nullptr, false);
   if (said.is_object() && said.contains("data")) said = json(said["data"]);
   co_return said;

@@ -42,8 +42,7 @@ std::string service_words(const std::string& body) {
   if (said.is_object() && said.contains("errors") && said["errors"].is_array())
     for (const json& one : said["errors"])
       if (one.is_string()) words += (words.empty() ? "" : "; ") + one.get<std::string>();
-  std::replace_if(
-      words.begin(), words.end(), [](unsigned char c) { return c < ' '; }, ' ');
+  std::replace_if(words.begin(), words.end(), [](unsigned char c) { return c < ' '; }, ' ');
   return words.substr(0, kWordsBytesMax);
 }
 

@@ -17,7 +17,7 @@ namespace {
 constexpr int64_t kSkewMsMax = 15 * 60 * 1000;
 constexpr int64_t kExpiresSecondsMax = 7 * 24 * 3600;
 
-tl::unexpected<Error> wrong_signature() {
+std::unexpected<Error> wrong_signature() {
   return s3_error(S3Code::kSignatureDoesNotMatch,
                   "The request signature we calculated does not match the signature you provided. "
                   "Check your key and "

@@ -10,11 +10,11 @@ namespace {
 
 constexpr std::string_view kPrefix = "x-amz-checksum-";
 
-tl::unexpected<Error> invalid_checksum(std::string message) {
+std::unexpected<Error> invalid_checksum(std::string message) {
   return s3_error(S3Code::kInvalidRequest, std::move(message));
 }
 
-tl::unexpected<Error> more_than_one() {
+std::unexpected<Error> more_than_one() {
   return invalid_checksum(
       "Expecting a single x-amz-checksum- header. Multiple checksum Types are not allowed.");
 }
@@ -37,7 +37,7 @@ Result<SentChecksum> find_header(const HttpRequest& request) {
   return sent;
 }
 
-tl::unexpected<Error> bad_value(const SentChecksum& sent) {
+std::unexpected<Error> bad_value(const SentChecksum& sent) {
   return invalid_checksum("Value for " + std::string(sent.algorithm->header) +
                           " header is invalid.");
 }

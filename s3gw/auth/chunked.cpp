@@ -14,7 +14,7 @@ constexpr size_t kTrailerBytesMax = 16 * kKiB;
 constexpr uint64_t kAwsChunkBytesMax = kPutBytesMax;
 constexpr std::string_view kSignature = ";chunk-signature=";
 
-tl::unexpected<Error> bad(std::string what) {
+std::unexpected<Error> bad(std::string what) {
   return s3_error(S3Code::kInvalidRequest, "The aws-chunked body is malformed: " + std::move(what));
 }
 

@@ -76,7 +76,7 @@ class HashQueue::Pieces : public std::enable_shared_from_this<Pieces> {
                      [](const Piece& piece) { return piece.left; });
       LaneDigest::update_together({inputs.data(), turn.size()}, kStepBytes);
       through = turn.empty();
-      for (size_t i = 0; Piece & piece : turn) {
+      for (size_t i = 0; Piece& piece : turn) {
         piece.left = inputs[i++];
         through = through || piece.left.bytes.empty();
       }

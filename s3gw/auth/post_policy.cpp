@@ -23,13 +23,13 @@ using nlohmann::json;
 constexpr size_t kConditionsMax = 256;
 constexpr size_t kPolicyDepthMax = 8;
 
-tl::unexpected<Error> form_denied(std::string message, S3Code code = S3Code::kAccessDenied) {
+std::unexpected<Error> form_denied(std::string message, S3Code code = S3Code::kAccessDenied) {
   return s3_error(code, std::move(message));
 }
-tl::unexpected<Error> bad_document(std::string message) {
+std::unexpected<Error> bad_document(std::string message) {
   return s3_error(S3Code::kInvalidPolicyDocument, "Invalid Policy: " + message);
 }
-tl::unexpected<Error> not_met(const std::string& condition) {
+std::unexpected<Error> not_met(const std::string& condition) {
   return form_denied("Invalid according to Policy: Policy Condition failed: " + condition);
 }
 
@@ -159,12 +159,12 @@ bool exempt(const std::string& name) {
          name == "awsaccesskeyid" || name == "file" || name.compare(0, 9, "x-ignore-") == 0;
 }
 
-tl::unexpected<Error> missing_field(const char* name) {
+std::unexpected<Error> missing_field(const char* name) {
   return s3_error(S3Code::kInvalidArgument,
                   "Bucket POST must contain a field named '" + std::string(name) + "'.");
 }
 
-tl::unexpected<Error> wrong_form_signature() {
+std::unexpected<Error> wrong_form_signature() {
   return form_denied(
       "The request signature we calculated does not match the signature you provided. Check your "
       "key and "

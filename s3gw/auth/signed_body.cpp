@@ -24,7 +24,7 @@ constexpr size_t kInlineHashBytesMax = 32 * kKiB;
 constexpr int64_t kLanesFromBytes = 128 * kKiB;  // a shorter body gains less than it would wait
 constexpr size_t kInlineChunksMax = 16;          // each is a signature
 
-tl::unexpected<Error> invalid_body(std::string message, S3Code code = S3Code::kInvalidRequest) {
+std::unexpected<Error> invalid_body(std::string message, S3Code code = S3Code::kInvalidRequest) {
   return s3_error(code, std::move(message));
 }
 
@@ -173,7 +173,7 @@ class SignedBody : public BodySource {
   }
 
  private:
-  static tl::unexpected<Error> bad_signature() {
+  static std::unexpected<Error> bad_signature() {
     return s3_error(
         S3Code::kSignatureDoesNotMatch,
         "The request signature we calculated does not match the signature you provided.");

@@ -8,7 +8,7 @@
 namespace covey {
 namespace {
 
-tl::unexpected<Error> unknown_key() {
+std::unexpected<Error> unknown_key() {
   return s3_error(S3Code::kInvalidAccessKeyId,
                   "The AWS Access Key Id you provided does not exist in our records.");
 }

@@ -70,7 +70,7 @@ constexpr std::string_view kSignedParams[] = {
 };
 static_assert(std::is_sorted(std::begin(kSignedParams), std::end(kSignedParams)));
 
-tl::unexpected<Error> denied(std::string message) {
+std::unexpected<Error> denied(std::string message) {
   return s3_error(S3Code::kAccessDenied, std::move(message));
 }
 

@@ -32,7 +32,7 @@ static ErrorCode inner_code(S3Code code) {
   }
 }
 
-tl::unexpected<Error> s3_error(S3Code code, std::string message) {
+std::unexpected<Error> s3_error(S3Code code, std::string message) {
   return fail(inner_code(code), std::move(message), std::string(describe(code).name));
 }
 

@@ -27,7 +27,7 @@ const S3CodeRow& describe(S3Code code);
 
 // An Error that is answered with exactly this code. An empty `message` means the default message.
 // Error::detail holds the code's name.
-tl::unexpected<Error> s3_error(S3Code code, std::string message = {});
+std::unexpected<Error> s3_error(S3Code code, std::string message = {});
 // True for an Error made by s3_error() with this code.
 bool is(const Error& error, S3Code code);
 

@@ -135,7 +135,7 @@ static Status clear_socket_file(const std::string& path, const std::string& name
     return fail(ErrorCode::kInvalid, path + " is too long for a socket path (maximum " +
                                          std::to_string(sizeof at.sun_path - 1) + " bytes)");
   std::memcpy(at.sun_path, name.c_str(), name.size() + 1);
-  struct stat seen {};
+  struct stat seen{};
   if (lstat(path.c_str(), &seen) != 0) return {};
   if (!S_ISSOCK(seen.st_mode))
     return fail(ErrorCode::kAlreadyExists, path + " exists and is not a socket; remove it");

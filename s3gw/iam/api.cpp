@@ -174,7 +174,7 @@ Error in_iam_terms(Error error) {
       {ErrorCode::kPreconditionFailed, S3Code::kDeleteConflict},
       {ErrorCode::kTooLarge, S3Code::kLimitExceeded}};
   for (const auto& [code, answer] : kCodes)
-    if (error.code == code) return s3_error(answer, as_sentence(error.message)).value();
+    if (error.code == code) return s3_error(answer, as_sentence(error.message)).error();
   return error;
 }
 
@@ -287,7 +287,7 @@ Task<Result<HttpResponse>> IamApi::serve(Call& call) {
   if (&service == &kIam) {
     call.changes_iam = !action->name.starts_with("Get") && !action->name.starts_with("List");
     current = co_await deps_.users.confirm(call.soon());
-    if (!current && !may_revoke(action->name)) co_return tl::unexpected(current.error());
+    if (!current && !may_revoke(action->name)) co_return std::unexpected(current.error());
     CO_TRY_STATUS(check_right(call, *action));
   }
   IamCall inner{deps_, call, XmlWriter()};
@@ -298,9 +298,9 @@ Task<Result<HttpResponse>> IamApi::serve(Call& call) {
   }
   const Status done = co_await action->handler(inner);
   // An outdated node cannot tell that something does not exist.
-  if (!done && !current) co_return tl::unexpected(current.error());
+  if (!done && !current) co_return std::unexpected(current.error());
   if (!done)
-    co_return tl::unexpected<Error>(&service == &kIam ? in_iam_terms(done.error()) : done.error());
+    co_return std::unexpected<Error>(&service == &kIam ? in_iam_terms(done.error()) : done.error());
   const std::string result = inner.xml.take(), name(action->name);
   XmlWriter xml;
   xml.raw("<" + name + "Response xmlns=\"" + std::string(service.xml_namespace) + "\">");

@@ -63,7 +63,7 @@ std::optional<const EVP_MD*> digest_for(std::string_view algorithm, WebKey::Kind
   return std::nullopt;
 }
 
-tl::unexpected<Error> wrong_token(std::string message) {
+std::unexpected<Error> wrong_token(std::string message) {
   return fail(ErrorCode::kInvalid, std::move(message));
 }
 

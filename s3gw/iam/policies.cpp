@@ -18,7 +18,7 @@ Result<rows::IamRow> find_holder(const IamCall& call, IamKind kind) {
   return find_named(call, kind);
 }
 
-tl::unexpected<Error> no_such_policy(const std::string& name) {
+std::unexpected<Error> no_such_policy(const std::string& name) {
   return s3_error(S3Code::kNoSuchEntity,
                   "Policy " + name + " does not exist or is not attachable.");
 }

@@ -25,7 +25,7 @@ bool plain_tag(std::string_view text) {
   });
 }
 
-tl::unexpected<Error> wrong_tag(std::string message) {
+std::unexpected<Error> wrong_tag(std::string message) {
   return s3_error(S3Code::kValidationError, std::move(message));
 }
 

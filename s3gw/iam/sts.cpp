@@ -83,8 +83,8 @@ Result<uint64_t> packed_size(const Session& session) {
       "The session policy and tags use " + std::to_string(percent) + "% of the allowed size.");
 }
 
-tl::unexpected<Error> may_not(const std::string& who, const std::string& action,
-                              const std::string& role, const std::string& why) {
+std::unexpected<Error> may_not(const std::string& who, const std::string& action,
+                               const std::string& role, const std::string& why) {
   return s3_error(S3Code::kAccessDenied, who + " is not authorized to perform: " + action +
                                              " on resource: " + role + " (" + why + ")");
 }
@@ -255,7 +255,7 @@ Task<Status> assume_self(IamCall& call) {
 
 // ---- web identity
 
-tl::unexpected<Error> bad_token(std::string message) {
+std::unexpected<Error> bad_token(std::string message) {
   return s3_error(S3Code::kInvalidIdentityToken, std::move(message));
 }
 
@@ -348,7 +348,7 @@ Task<Status> assume_role(IamCall& call) {
     CO_TRY_STATUS(co_await call.deps.users.confirm(call.soon()));
     role = find();
   }
-  if (!role) co_return tl::unexpected<Error>(std::move(role).error());
+  if (!role) co_return std::unexpected<Error>(std::move(role).error());
   CO_TRY_STATUS(check_caller(call, wanted, context));
   // From one role to the next nobody gets on for ever.
   const bool chained = call.who().session && !call.who().session->role.empty();
@@ -379,7 +379,7 @@ Task<Status> assume_role_with_web_identity(IamCall& call) {
     CO_TRY_STATUS(co_await call.deps.users.confirm(call.soon()));
     role = find();
   }
-  if (!role) co_return tl::unexpected<Error>(std::move(role).error());
+  if (!role) co_return std::unexpected<Error>(std::move(role).error());
   Session session;
   session.provider = provider, session.subject = subject, session.audience = who.audience;
   CO_TRY_STATUS(

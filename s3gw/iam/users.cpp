@@ -11,7 +11,7 @@ namespace {
 
 constexpr size_t kKeysOfUserMax = 20;
 
-tl::unexpected<Error> no_such_access_key(const std::string& id) {
+std::unexpected<Error> no_such_access_key(const std::string& id) {
   return s3_error(S3Code::kNoSuchEntity, "The Access Key with id " + id + " cannot be found.");
 }
 

@@ -34,7 +34,7 @@ struct Terms {
   std::optional<uint64_t> generation;  // the only one under which the request may proceed
 };
 
-tl::unexpected<Error> assumption_failed() {
+std::unexpected<Error> assumption_failed() {
   return fail(ErrorCode::kUnavailable, "the bucket's settings have changed; try again");
 }
 
@@ -116,7 +116,7 @@ static Task<Result<ObjectFacts>> read_facts(Call& call, OpenBucket bucket, Quest
   if (is_missing(got.error()) && !may_hear_of(call, what.key, *bucket))
     co_return fail(ErrorCode::kDenied,
                    "the key does not exist, and the requester is not allowed to list the bucket");
-  co_return tl::unexpected<Error>(std::move(got).error());
+  co_return std::unexpected<Error>(std::move(got).error());
 }
 
 Status check_terms(const Call& call, const BucketState& bucket,

@@ -87,7 +87,7 @@ static Result<std::string> known_user(Call& call, std::string_view id) {
   return call.bad_argument("Invalid id", "CanonicalUser/ID", std::string(id));
 }
 
-static tl::unexpected<Error> no_email() {
+static std::unexpected<Error> no_email() {
   return s3_error(
       S3Code::kUnresolvableGrantByEmailAddress,
       "Granting access by email address is not supported. Specify the user's ID instead.");

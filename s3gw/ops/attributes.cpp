@@ -76,7 +76,7 @@ ReplyTask get_object_attributes(Call& call) {
   CO_TRY(GetResult got, co_await call.store().head(std::move(request), call.soon()));
   const ObjectInfo& info = got.info;
   CO_TRY_STATUS(check_object(call, info));
-  if (got.refused) co_return tl::unexpected<Error>(std::move(*got.refused));
+  if (got.refused) co_return std::unexpected<Error>(std::move(*got.refused));
   XmlWriter xml("GetObjectAttributesResponse");
   if (wanted.contains("ETag")) xml.element("ETag", info.etag);
   if (wanted.contains("Checksum") && !info.checksum.value.empty()) {

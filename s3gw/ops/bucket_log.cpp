@@ -210,7 +210,7 @@ Task<Status> check_logging(Call& call, std::string kept) {
   if (found.is(ErrorCode::kNoSuchBucket))
     co_return s3_error(S3Code::kInvalidTargetBucketForLogging,
                        "The target bucket for logging does not exist");
-  if (!found) co_return tl::unexpected<Error>(std::move(found).error());
+  if (!found) co_return std::unexpected<Error>(std::move(found).error());
   if ((*found)->owner != call.bucket->owner)
     co_return s3_error(S3Code::kInvalidTargetBucketForLogging,
                        "The owner for the bucket to be logged and the target bucket must be the "

@@ -105,7 +105,7 @@ ReplyTask list_buckets(Call& call) {
 // The settings in the request's document; checks the region.
 static Task<Status> read_configuration(Call& call, NewBucket& bucket) {
   auto body = co_await read_small_body(call.http, call.who, kXmlBodyBytesMax, call.runtime().cpu);
-  if (!body) co_return tl::unexpected<Error>(std::move(body).error());
+  if (!body) co_return std::unexpected<Error>(std::move(body).error());
   if (trim_space(*body).empty()) co_return Status();
   CO_TRY(XmlNode root, parse_xml(*body));
   CO_TRY_STATUS(check_shape(root, kConfigurationShape));

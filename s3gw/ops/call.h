@@ -89,7 +89,7 @@ struct Call {
   Runtime& runtime() { return gateway.runtime(); }
 
   // InvalidArgument that names the argument, as AWS does.
-  tl::unexpected<Error> bad_argument(std::string message, std::string name, std::string value);
+  std::unexpected<Error> bad_argument(std::string message, std::string name, std::string value);
 };
 
 // The settings for authenticating this request.
@@ -147,7 +147,7 @@ struct AccessRequest {
 Task<Result<BucketRef>> find_bucket(Call& call, std::string name,
                                     Freshness freshness = Freshness::kCached);
 // For a write that was prepared under Call::assumed, when the bucket has changed.
-tl::unexpected<Error> assumption_failed();
+std::unexpected<Error> assumption_failed();
 // As find_bucket(), once no import keeps it closed. Errors: kNoSuchBucket, kUnavailable.
 Task<Result<BucketRef>> find_open_bucket(Call& call, std::string name, Freshness freshness);
 // Whether a version of the bucket may have this id, which is none of Covey's.

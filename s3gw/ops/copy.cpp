@@ -39,7 +39,7 @@ Task<Result<OpenBucket>> open_source(Call& call, CopySource source) {
   }
   AccessRequest wish = wish_of_source(call, Asks::kSource, source);
   auto bucket = co_await open_bucket(call, std::move(wish));
-  if (!bucket) co_return tl::unexpected<Error>(copy_source_error(std::move(bucket).error()));
+  if (!bucket) co_return std::unexpected<Error>(copy_source_error(std::move(bucket).error()));
   co_return bucket;
 }
 
@@ -91,8 +91,8 @@ static Task<Status> keep_all_but_redirect(Call& call, CopyRequest& request) {
   look.version = request.source_version;
   look.client_key = request.source_client_key;
   auto got = co_await call.store().head(std::move(look), call.soon());
-  if (!got) co_return tl::unexpected<Error>(copy_source_error(std::move(got).error()));
-  if (got->refused) co_return tl::unexpected<Error>(copy_source_error(std::move(*got->refused)));
+  if (!got) co_return std::unexpected<Error>(copy_source_error(std::move(got).error()));
+  if (got->refused) co_return std::unexpected<Error>(copy_source_error(std::move(*got->refused)));
   ObjectAttributes kept;
   kept.headers = std::move(got->info.headers);
   kept.headers[kRedirect] = *redirect;
@@ -115,7 +115,7 @@ static Task<Status> check_copied_tags(Call& call, CopyRequest& request) {
   look.key = request.source_key;
   look.version = request.source_version;
   auto got = co_await call.store().head(std::move(look), call.soon());
-  if (!got) co_return tl::unexpected<Error>(copy_source_error(std::move(got).error()));
+  if (!got) co_return std::unexpected<Error>(copy_source_error(std::move(got).error()));
   if (got->info.tags.empty()) co_return Status();
   // Asked as requests of their own: either right may have been given a moment ago.
   const CopySource from{source.name, request.source_key, request.source_version};

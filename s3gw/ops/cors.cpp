@@ -139,7 +139,7 @@ ReplyTask preflight(Call& call) {
     if (found)
       call.bucket = OpenBucket(std::move(*found));
     else if (!found.is(ErrorCode::kNoSuchBucket) || call.gateway.settings().cors_origins.empty())
-      co_return tl::unexpected<Error>(std::move(found).error());
+      co_return std::unexpected<Error>(std::move(found).error());
   }
   const std::string origin = call.header_or_empty("origin");
   const std::string method = call.header_or_empty("access-control-request-method");

@@ -22,7 +22,7 @@ static Task<Result<DeleteResult>> remove_object(Call& call, DeleteRequest reques
   gone.version_id = request.version.value_or("");
   auto done = co_await call.store().remove(std::move(request), call.soon());
   if (done.is(ErrorCode::kNoSuchVersion)) co_return gone;
-  if (!done) co_return tl::unexpected<Error>(explain_lock(std::move(done).error()));
+  if (!done) co_return std::unexpected<Error>(explain_lock(std::move(done).error()));
   if (done->version_id.empty()) done->version_id = std::move(gone.version_id);
   co_return done;
 }
@@ -77,10 +77,10 @@ static Result<DeleteItem> read_item(Call& call, const XmlNode& node) {
   DeleteItem item;
   item.request.key = key->text;
   if (key->text.size() > kObjectKeyBytesMax)
-    item.error = s3_error(S3Code::kKeyTooLongError).value();
+    item.error = s3_error(S3Code::kKeyTooLongError).error();
   if (std::string version(node.value("VersionId")); !version.empty()) {
     if (!parse_version(version) && !call.bucket->has_old_ids)
-      item.error = s3_error(S3Code::kNoSuchVersion).value();
+      item.error = s3_error(S3Code::kNoSuchVersion).error();
     item.request.version = std::move(version);
   }
   if (node.child("ETag"))

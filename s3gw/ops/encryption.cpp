@@ -14,7 +14,7 @@ static constexpr std::string_view kBucketKey = "x-amz-server-side-encryption-buc
 static constexpr std::string_view kClient = "server-side-encryption-customer-";  // behind a prefix
 static constexpr size_t kClientKeyBytes = 32, kMd5Bytes = 16;
 
-static tl::unexpected<Error> refuse_headers(std::string message) {
+static std::unexpected<Error> refuse_headers(std::string message) {
   return s3_error(S3Code::kInvalidArgument, std::move(message));
 }
 

@@ -36,7 +36,8 @@ std::string Call::header_or_empty(std::string_view name) const {
   return std::string(http.header(name).value_or(std::string_view()));
 }
 
-tl::unexpected<Error> Call::bad_argument(std::string message, std::string name, std::string value) {
+std::unexpected<Error> Call::bad_argument(std::string message, std::string name,
+                                          std::string value) {
   error_elements.emplace_back("ArgumentName", std::move(name));
   error_elements.emplace_back("ArgumentValue", std::move(value));
   return s3_error(S3Code::kInvalidArgument, std::move(message));
@@ -250,7 +251,7 @@ static ReplyTask run_beside_refresh(Call& call, BucketRef expired) {
     co_return done;
   call.bucket = OpenBucket();
   call.error_elements.clear(), call.error_headers.clear();
-  if (!now) co_return tl::unexpected<Error>(std::move(now).error());
+  if (!now) co_return std::unexpected<Error>(std::move(now).error());
   if (tried_write) co_return assumption_failed();
   co_return co_await run_operation(call);
 }
@@ -488,7 +489,7 @@ HttpResponse Gateway::refuse(HttpRequest& request, int status, std::string_view 
   set_common_headers(reply, request_id);
   Call call{*this, request, std::move(request_id)};
   (void)read_address(call);  // there may be none
-  Error error = s3_error(refusal_code(status), std::string(why)).value();
+  Error error = s3_error(refusal_code(status), std::string(why)).error();
   report_on(call, &error, reply);
   return reply;
 }

@@ -115,7 +115,7 @@ bool may_bypass(const Call& call, const std::string& key) {
 Error explain_lock(Error error) {
   if (error.code != ErrorCode::kDenied || !error.detail.starts_with(kLocked)) return error;
   return s3_error(S3Code::kAccessDenied, "Access Denied because object protected by object lock.")
-      .value();
+      .error();
 }
 
 // ---- retention and legal hold of a version
@@ -144,7 +144,7 @@ static ReplyTask change_lock(Call& call, ObjectLock lock) {
   request.bypass = may_bypass(call, call.key);
   CO_TRY(request.version, read_version(call));
   auto done = co_await call.store().set_lock(std::move(request), call.soon());
-  if (!done) co_return tl::unexpected<Error>(explain_lock(std::move(done).error()));
+  if (!done) co_return std::unexpected<Error>(explain_lock(std::move(done).error()));
   co_return empty_reply(200);
 }
 

@@ -49,7 +49,7 @@ bool is_for_minio(const Call& call) {
          (call.key.starts_with("admin/") || call.key.starts_with("kms/"));
 }
 
-tl::unexpected<Error> refusal_with(std::string_view command) {
+std::unexpected<Error> refusal_with(std::string_view command) {
   const std::string instead = command.empty() ? "run `covey --help` to list the available commands"
                                               : "use " + std::string(command);
   return s3_error(S3Code::kNotImplemented,

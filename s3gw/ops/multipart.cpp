@@ -101,7 +101,7 @@ static ReplyTask upload_part_copy(Call& call, UploadPartRequest to) {
     if (copied.is(ErrorCode::kInvalidRange))
       co_return s3_error(S3Code::kInvalidRange,
                          "The requested range is not valid for the source object.");
-    co_return tl::unexpected<Error>(std::move(copied).error());
+    co_return std::unexpected<Error>(std::move(copied).error());
   }
   taken.bytes = copied->size;
   tell_deed(call, std::move(taken));
@@ -204,7 +204,7 @@ static std::string location_of(const Call& call) {
 }
 
 // Names the part that does not fit.
-static tl::unexpected<Error> refuse_complete(Call& call, Error error) {
+static std::unexpected<Error> refuse_complete(Call& call, Error error) {
   auto say = [&call](const char* name, std::string value) {
     call.error_elements.emplace_back(name, std::move(value));
   };
@@ -216,7 +216,7 @@ static tl::unexpected<Error> refuse_complete(Call& call, Error error) {
   if (part && small) say("MinSizeAllowed", std::to_string(kPartBytesMin));
   if (part) say("PartNumber", std::to_string(part->number));
   if (part) say("ETag", part->etag);
-  return tl::unexpected<Error>(std::move(error));
+  return std::unexpected<Error>(std::move(error));
 }
 
 ReplyTask complete_multipart_upload(Call& call) {

@@ -5,7 +5,7 @@
 
 namespace covey {
 
-static tl::unexpected<Error> no_events() {
+static std::unexpected<Error> no_events() {
   return s3_error(S3Code::kNotImplemented, "This gateway does not support event notifications.");
 }
 

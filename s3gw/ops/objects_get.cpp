@@ -49,7 +49,7 @@ static void set_version_header(Call& call, HttpResponse& reply, const ObjectInfo
 
 // Says of an object that is refused what the client may need to ask again: its size and parts with
 // 416, which one it is with 304 and 412.
-static tl::unexpected<Error> refuse_read(Call& call, GetResult got) {
+static std::unexpected<Error> refuse_read(Call& call, GetResult got) {
   const ObjectInfo& info = got.info;
   HttpResponse known;
   switch (got.refused->code) {
@@ -72,7 +72,7 @@ static tl::unexpected<Error> refuse_read(Call& call, GetResult got) {
           known.set(kept, it->second);
   }
   call.error_headers = std::move(known.headers);
-  return tl::unexpected<Error>(std::move(*got.refused));
+  return std::unexpected<Error>(std::move(*got.refused));
 }
 
 static Status apply_overrides(Call& call, ObjectInfo& info) {

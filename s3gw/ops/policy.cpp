@@ -15,7 +15,7 @@ namespace covey {
 
 static constexpr const char* kSetting = "policy";
 
-static tl::unexpected<Error> malformed_policy(std::string message) {
+static std::unexpected<Error> malformed_policy(std::string message) {
   return s3_error(S3Code::kMalformedPolicy, std::move(message));
 }
 

@@ -226,7 +226,7 @@ ReplyTask post_object(Call& call) {
   auto made = co_await call.store().put(std::move(request), file, call.long_after());
   if (!made) {
     file.explain(call, made.error());
-    co_return tl::unexpected<Error>(std::move(made).error());
+    co_return std::unexpected<Error>(std::move(made).error());
   }
   CO_TRY_STATUS(co_await reader.drain());
   co_return answer_form(call, form, key, *made);

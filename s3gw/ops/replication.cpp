@@ -5,7 +5,7 @@
 
 namespace covey {
 
-static tl::unexpected<Error> no_links() {
+static std::unexpected<Error> no_links() {
   return s3_error(S3Code::kNotImplemented, "This gateway does not support replication.");
 }
 

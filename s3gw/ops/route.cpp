@@ -148,7 +148,7 @@ static Result<Asked> read_query(Call& call) {
   return asked;
 }
 
-static tl::unexpected<Error> refuse_selector(Call& call, unsigned wrong, std::string operation) {
+static std::unexpected<Error> refuse_selector(Call& call, unsigned wrong, std::string operation) {
   if (wrong & kVersionId)
     return call.bad_argument("This operation does not accept a version-id.", "versionId",
                              *call.param("versionId"));

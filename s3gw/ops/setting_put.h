@@ -21,7 +21,7 @@ struct SettingPut {
   std::vector<std::pair<std::string, std::string>> error_elements;  // as Call has them
 
   // InvalidArgument that names the argument, as AWS does.
-  tl::unexpected<Error> bad_argument(std::string message, std::string name, std::string value);
+  std::unexpected<Error> bad_argument(std::string message, std::string name, std::string value);
 };
 
 // What a bucket keeps of `document` under `name`; nullopt: the document says what holds without

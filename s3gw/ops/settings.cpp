@@ -21,7 +21,7 @@ using Kept = Result<std::optional<std::string>>;
 
 // ---- parsers
 
-static tl::unexpected<Error> not_built(std::string what) {
+static std::unexpected<Error> not_built(std::string what) {
   return s3_error(S3Code::kNotImplemented, what + " is not implemented by this version of Covey.");
 }
 
@@ -272,8 +272,8 @@ const BucketSetting* find_bucket_setting(std::string_view name) {
   return nullptr;
 }
 
-tl::unexpected<Error> SettingPut::bad_argument(std::string message, std::string name,
-                                               std::string value) {
+std::unexpected<Error> SettingPut::bad_argument(std::string message, std::string name,
+                                                std::string value) {
   error_elements.emplace_back("ArgumentName", std::move(name));
   error_elements.emplace_back("ArgumentValue", std::move(value));
   return s3_error(S3Code::kInvalidArgument, std::move(message));

@@ -239,7 +239,7 @@ static ReplyTask serve(Call& call, const Website& site, const std::string& path)
   const Error error = page.error();
   auto index = co_await read_website_page(call, path + "/" + site.index);
   call.key = path;
-  if (!index) co_return tl::unexpected<Error>(error);
+  if (!index) co_return std::unexpected<Error>(error);
   HttpResponse folder = empty_reply(302);
   std::string location = "/";
   append_url_encoded(location, path);
@@ -250,13 +250,13 @@ static ReplyTask serve(Call& call, const Website& site, const std::string& path)
 static Task<HttpResponse> serve_state(Call& call, const BucketState& bucket, std::string path) {
   auto kept = bucket.settings.find("website");
   if (kept == bucket.settings.end()) {
-    const Error none = s3_error(S3Code::kNoSuchWebsiteConfiguration).value();
+    const Error none = s3_error(S3Code::kNoSuchWebsiteConfiguration).error();
     co_return error_page(call, none, S3Code::kNoSuchWebsiteConfiguration);
   }
   auto document = parse_xml(kept->second);
   SettingPut put{bucket};
   Result<Website> site =
-      document ? read_website(put, *document) : tl::unexpected<Error>(document.error());
+      document ? read_website(put, *document) : std::unexpected<Error>(document.error());
   if (!site) co_return error_page(call, site.error(), S3Code::kInternalError);
   if (site->all) co_return lead(call, *site->all, "", std::move(path));
   auto page = co_await serve(call, *site, path);
@@ -278,8 +278,8 @@ Task<HttpResponse> serve_website(Call& call) {
   auto path =
       percent_decode(std::string_view(call.path).substr(call.path.starts_with("/") ? 1 : 0));
   std::optional<Error> refused;
-  if (method != "GET" && method != "HEAD") refused = s3_error(S3Code::kMethodNotAllowed).value();
-  if (!path) refused = s3_error(S3Code::kInvalidURI).value();
+  if (method != "GET" && method != "HEAD") refused = s3_error(S3Code::kMethodNotAllowed).error();
+  if (!path) refused = s3_error(S3Code::kInvalidURI).error();
   if (refused) co_return error_page(call, *refused, answer_of(*refused, false));
   while (true) {
     auto bucket = co_await find_bucket(call, call.bucket_name);

@@ -66,7 +66,7 @@ Status check_shape(const XmlNode& root, std::string_view shape) {
   return check_children(root, inside);
 }
 
-tl::unexpected<Error> malformed_xml(std::string why) {
+std::unexpected<Error> malformed_xml(std::string why) {
   return s3_error(S3Code::kMalformedXML, std::move(why));
 }
 

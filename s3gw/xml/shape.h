@@ -15,6 +15,6 @@ namespace covey {
 Status check_shape(const XmlNode& root, std::string_view shape);
 
 // MalformedXML. `why` names the element and says what it must be.
-tl::unexpected<Error> malformed_xml(std::string why);
+std::unexpected<Error> malformed_xml(std::string why);
 
 }  // namespace covey

@@ -163,7 +163,7 @@ Task<Status> ActiveSegment::make(size_t dir, bool of_ballast) {
   Disk::Open mode = of_ballast ? Disk::Open::kReadWrite : Disk::Open::kCreate;
   Result<std::unique_ptr<File>> file = fail(ErrorCode::kNoSpace);
   if (done) file = co_await runtime_.disk.open(new_path, mode);
-  if (done && !file) done = tl::unexpected<Error>(file.error());
+  if (done && !file) done = std::unexpected<Error>(file.error());
   std::vector<Blob> header;
   header.push_back(Blob::own(encode_segment_header(id)));
   if (done) done = co_await (*file)->allocate(segment_bytes_);

@@ -40,7 +40,7 @@ Task<Status> Ballast::restore(size_t dir) {
   Status done;
   auto file = co_await disk_.open(fresh, Disk::Open::kCreate);
   if (!file) {
-    done = tl::unexpected<Error>(std::move(file).error());
+    done = std::unexpected<Error>(std::move(file).error());
   } else {
     done = co_await (*file)->allocate(bytes_);
     // Else a crash could leave a file whose space is not reserved.

@@ -120,7 +120,7 @@ Task<Status> BlockFetcher::fetch_single(const FetchOrder& order, BlockId id,
   if (copy)
     co_await store(std::move(*copy), outcome);
   else
-    outcome = tl::unexpected<Error>(std::move(copy).error());
+    outcome = std::unexpected<Error>(std::move(copy).error());
   co_return Status();
 }
 
@@ -134,7 +134,7 @@ Task<void> BlockFetcher::store(FetchedBlock copy, Result<bool>& outcome) {
     co_await runtime_.clock.sleep(kFetchBusyPause);
   }
   outcome = true;
-  if (!stored) outcome = tl::unexpected<Error>(std::move(stored).error());
+  if (!stored) outcome = std::unexpected<Error>(std::move(stored).error());
 }
 
 size_t BlockFetcher::copies_elsewhere(PartitionId home, bool is_coded) const {

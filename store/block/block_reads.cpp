@@ -50,7 +50,7 @@ Task<Result<Blob>> BlockReads::get(PartitionId home, BlockId id, uint32_t offset
   BlockKey key{home, id};
   auto local = co_await segments_.get(key, offset, size, by);
   if (local) co_return std::move(local->bytes);
-  if (local.is(ErrorCode::kInvalid)) co_return tl::unexpected<Error>(std::move(local).error());
+  if (local.is(ErrorCode::kInvalid)) co_return std::unexpected<Error>(std::move(local).error());
   const bool ours = replicas_of(topology_, home).self_keeps_blocks;
   BlockMessage message;
   message.kind = BlockMessageKind::kGet;
@@ -96,7 +96,7 @@ Task<Result<Blob>> BlockReads::compute(BlockMessage message, Gather<Result<Blob>
   const Urgency for_client;
   if (!has_come(reads)) block = co_await restorer_.compute(key, deadline, for_client);
   computing_.release();
-  if (!block) co_return tl::unexpected<Error>(std::move(block).error());
+  if (!block) co_return std::unexpected<Error>(std::move(block).error());
   if (message.kind == BlockMessageKind::kFetch) co_return std::move(block->payload);
   if (message.offset + uint64_t{message.size} > block->payload.size())
     co_return fail(ErrorCode::kInvalid, "read beyond the end of the block");

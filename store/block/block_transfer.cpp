@@ -237,7 +237,7 @@ Task<Status> BlockTransfer::bring(BlockKey key, NodeId node) {
                               runtime_.clock.after(kBringTimeout), std::move(options));
   // Only the next question shows whether that refusal is final.
   if (pushed.is(ErrorCode::kStale)) co_return fail(ErrorCode::kConflict, pushed.error().message);
-  if (!pushed) co_return tl::unexpected<Error>(std::move(pushed).error());
+  if (!pushed) co_return std::unexpected<Error>(std::move(pushed).error());
   co_return covered_by(*pushed);
 }
 

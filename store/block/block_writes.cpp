@@ -72,7 +72,7 @@ Task<Status> BlockWrites::send_copy(NodeId node, BlockMessage message, Blob payl
   auto reply = co_await transfer_.send(node, std::move(message), std::move(payload), deadline,
                                        std::move(options));
   turns.erase(name);
-  if (!reply) co_return tl::unexpected<Error>(std::move(reply).error());
+  if (!reply) co_return std::unexpected<Error>(std::move(reply).error());
   end_lost_turns(node, left);
   co_return Status();
 }

@@ -58,7 +58,7 @@ Task<Result<std::string>> PieceTransfer::send(NodeId node, BlockMessage put, Blo
   if (sending.answer) co_return std::move(*sending.answer);
   sending.message.kind = BlockMessageKind::kDropPieces;
   peers_.tell(node, PeerService::kBlock, encode_block_message(sending.message));
-  if (!sent) co_return tl::unexpected<Error>(sent.error());
+  if (!sent) co_return std::unexpected<Error>(sent.error());
   co_return fail(ErrorCode::kUnavailable,
                  "the receiving node no longer has the partially transferred block");
 }

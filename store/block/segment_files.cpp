@@ -154,7 +154,7 @@ Task<Status> SegmentFiles::measure(uint64_t segment, uint64_t segment_bytes) {
   if (!contains(segment) || at(segment).missing) co_return Status();
   const uint64_t end = at(segment).end;
   const Result<uint64_t> size = co_await usable_bytes(segment, path(segment), segment_bytes);
-  if (size.is(ErrorCode::kOverloaded)) co_return tl::unexpected(size.error());
+  if (size.is(ErrorCode::kOverloaded)) co_return std::unexpected(size.error());
   if (size.value_or(0) < end) set_missing(segment);
   co_return Status();
 }

@@ -80,7 +80,7 @@ Status SegmentReader::unreadable(const BlockKey& key, const BlockPlace& place, i
   if (read_failed || error.code == ErrorCode::kCorrupt) {
     TRY_STATUS(damaged_.set_aside(key, place, error));
   }
-  return tl::unexpected(std::move(error));
+  return std::unexpected(std::move(error));
 }
 
 // Bytes [offset, offset + size) of the block at `place`.
@@ -201,7 +201,7 @@ Task<Result<SegmentReader::Record>> SegmentReader::read_record(BlockKey key) {
     const Result<Blob> bytes =
         co_await read_uncached(place->segment, place->start, place->record_bytes());
     Result<Record> record =
-        bytes ? verified_record(*bytes, 0, {key, *place}) : tl::unexpected<Error>(bytes.error());
+        bytes ? verified_record(*bytes, 0, {key, *place}) : std::unexpected<Error>(bytes.error());
     if (record) co_return std::move(*record);
     co_await load_block(index_, key);
     CO_TRY_STATUS(unreadable(key, *place, tries, std::move(record).error()));

@@ -77,7 +77,7 @@ Task<Status> SegmentSampler::sample_segment(uint64_t segment, Sample& sample) {
     Result<std::optional<BlockKey>> found = co_await find_block(segment, *file, expected);
     if (found && *found) co_return co_await verify(**found, sample);
     if (live_bytes(segment) == 0) co_return Status();
-    if (!found && !found.is(ErrorCode::kIo)) co_return tl::unexpected(std::move(found).error());
+    if (!found && !found.is(ErrorCode::kIo)) co_return std::unexpected(std::move(found).error());
     if (!found && searches < kSampleSearchesMax) continue;
     if (found && (!is_counted || changes != files_.changes()))
       co_return fail(ErrorCode::kUnavailable, "segment files have changed and are being rescanned");
@@ -116,7 +116,7 @@ Task<Status> SegmentSampler::verify(BlockKey key, Sample& sample) {
   sample.good_blocks += record.has_value();
   if (record || record.is(ErrorCode::kNotFound)) co_return Status();
   if (!record.is(ErrorCode::kIo) && !record.is(ErrorCode::kCorrupt))
-    co_return tl::unexpected(std::move(record).error());
+    co_return std::unexpected(std::move(record).error());
   sample.damage = "cannot read a block: " + record.error().message;
   co_return Status();
 }

@@ -16,7 +16,7 @@ Task<Result<std::string>> verify_copies(SegmentStore& segments, const Coverage& 
       const BlockKey copy{home, one};
       if (!index.has(copy)) continue;
       const auto read = co_await segments.read_record(copy);
-      if (!read && index.has(copy)) co_return tl::unexpected<Error>(read.error());
+      if (!read && index.has(copy)) co_return std::unexpected<Error>(read.error());
     }
     CO_TRY(const bool given_back, index.refused_for_good(id.version));
     answers += given_back || coverage.is_covered(key) ? '1' : '0';

@@ -19,10 +19,10 @@ std::string random_bytes(size_t size) {
 }
 
 // What a client hears; operators find more in the status.
-tl::unexpected<Error> not_opened(const std::string& name, const Error& why) {
+std::unexpected<Error> not_opened(const std::string& name, const Error& why) {
   std::string told;
   switch (why.code) {
-    case ErrorCode::kCancelled: return tl::unexpected<Error>(why);
+    case ErrorCode::kCancelled: return std::unexpected<Error>(why);
     case ErrorCode::kUnavailable:
       told = "The key management service for the encryption key '" + name +
              "' is not responding. Please try again later.";
@@ -321,7 +321,7 @@ Task<Status> EncryptionKeys::renew_opened() {
 std::optional<EncryptionKeys::Trouble> EncryptionKeys::trouble() const {
   if (!opened_.service()) {
     for (const auto& [name, key] : table_.keys())
-      if (!key.service_key.empty()) return Trouble{name, no_key_service().value(), true};
+      if (!key.service_key.empty()) return Trouble{name, no_key_service().error(), true};
     return std::nullopt;
   }
   auto trouble = opened_.trouble();

@@ -15,7 +15,7 @@ constexpr char kKeyRow = 'k', kVersionRow = 'v';  // and the name, or the id in 
 std::string key_row(std::string_view name) { return kKeyRow + std::string(name); }
 std::string version_row(std::string_view id) { return kVersionRow + hex_encode(id); }
 
-tl::unexpected<Error> unknown_key(std::string_view name) {
+std::unexpected<Error> unknown_key(std::string_view name) {
   return fail(ErrorCode::kDenied, "Key '" + std::string(name) + "' does not exist",
               "KMS.NotFoundException");
 }

@@ -9,7 +9,7 @@ namespace covey {
 // Of its time, after which a key in use is opened anew: what is left is for a service that is away.
 static constexpr int kRenewedAfterParts = 4;
 
-tl::unexpected<Error> no_key_service() {
+std::unexpected<Error> no_key_service() {
   return fail(ErrorCode::kInvalid,
               "no key management service is configured on this node; set kms_url in covey.toml and "
               "restart the node");
@@ -33,14 +33,14 @@ Task<Result<std::string>> OpenedKeys::open(std::string id, ServiceSealed from, T
   key->from = std::move(from);
   key->used = true;
   if (serves(*key)) co_return key->key;
-  if (just_failed(key->why, key->failed)) co_return tl::unexpected<Error>(*key->why);
-  if (just_failed(away_, away_at_)) co_return tl::unexpected<Error>(*away_);
+  if (just_failed(key->why, key->failed)) co_return std::unexpected<Error>(*key->why);
+  if (just_failed(away_, away_at_)) co_return std::unexpected<Error>(*away_);
   if (scope_->stop_requested()) co_return fail(ErrorCode::kCancelled, "this node is stopping");
   const std::shared_ptr<Event> over = question(key);
   const TimePoint until = std::min(deadline, clock_.after(kWaitMax));
   const bool in_time = co_await over->wait_until(clock_, until);
   if (serves(*key)) co_return key->key;
-  if (in_time && key->why) co_return tl::unexpected<Error>(*key->why);
+  if (in_time && key->why) co_return std::unexpected<Error>(*key->why);
   co_return fail(ErrorCode::kUnavailable, "timed out waiting for the key management service");
 }
 
@@ -59,7 +59,7 @@ Task<void> OpenedKeys::ask(KeyRef key, std::shared_ptr<Event> over) {
   const TimePoint asked = clock_.now();
   Result<std::string> opened = fail(ErrorCode::kUnavailable);
   if (just_failed(away_, away_at_)) {  // while this one waited for its turn
-    opened = tl::unexpected<Error>(*away_);
+    opened = std::unexpected<Error>(*away_);
   } else {
     ServiceSealed from = key->from;
     opened = co_await service_->open(std::move(from));
@@ -92,7 +92,7 @@ Task<Status> OpenedKeys::renew() {
     const std::shared_ptr<Event> over = question(key);
     co_await over->wait();
     if (key->why && key->why->code == ErrorCode::kUnavailable)
-      co_return tl::unexpected<Error>(*key->why);
+      co_return std::unexpected<Error>(*key->why);
   }
   co_return Status();
 }

@@ -20,7 +20,7 @@
 namespace covey {
 
 // What a node says that was told of no service.
-tl::unexpected<Error> no_key_service();
+std::unexpected<Error> no_key_service();
 
 class OpenedKeys {
  public:

@@ -10,7 +10,7 @@ namespace {
 constexpr Duration kColumnAnswerWithin = std::chrono::seconds(5);
 constexpr Duration kCodedBlockWithin = std::chrono::seconds(40);
 
-tl::unexpected<Error> layout_has_changed() {
+std::unexpected<Error> layout_has_changed() {
   return fail(ErrorCode::kStale, "the layout has changed");
 }
 
@@ -44,7 +44,7 @@ Task<Status> Coder::bring_here(BlockKey key) {
     return blocks_.restorer().obtain(one, runtime_.clock.after(kCodedBlockWithin));
   };
   const BlockFetcher::Outcomes outcomes = co_await blocks_.fetcher().fetch(std::move(order));
-  co_return outcomes.front() ? Status() : tl::unexpected<Error>(outcomes.front().error());
+  co_return outcomes.front() ? Status() : std::unexpected<Error>(outcomes.front().error());
 }
 
 Task<Status> Coder::prepare(PartitionId home, Coding coding) {
@@ -59,7 +59,7 @@ Task<Status> Coder::prepare(PartitionId home, Coding coding) {
     if (index().has(key) && !SEEDED_BUG("forms-column-unread")) {
       const auto read = co_await blocks_.segments().read_record(key);
       if (read.is(ErrorCode::kIo) || read.is(ErrorCode::kOverloaded))
-        co_return tl::unexpected(read.error());
+        co_return std::unexpected(read.error());
     }
     CO_TRY_STATUS(co_await bring_here(key));
     CO_TRY_STATUS(co_await budget_.rest());

@@ -310,7 +310,7 @@ Task<Status> ErasureService::cut_prepared(PartitionId home) {
   prepared_bytes_ = 0;
   const Result<uint64_t> freed = co_await coder_.cut(home, std::exchange(prepared_, {}), true);
   count_freed(home, freed.value_or(0));
-  CO_TRY_STATUS(note(freed ? Status() : tl::unexpected(freed.error())));
+  CO_TRY_STATUS(note(freed ? Status() : std::unexpected(freed.error())));
   co_return co_await follow_hints();
 }
 
@@ -321,7 +321,7 @@ Task<Status> ErasureService::follow_hints() {
     hints_.pop_front();
     const Result<uint64_t> freed = co_await coder_.cut(hint.home, std::move(hint.codings), false);
     count_freed(hint.home, freed.value_or(0));
-    CO_TRY_STATUS(note(freed ? Status() : tl::unexpected(freed.error())));
+    CO_TRY_STATUS(note(freed ? Status() : std::unexpected(freed.error())));
   }
   co_return Status();
 }

@@ -293,7 +293,7 @@ Task<void> Lines::move_piece(Running& running, LinePiece piece) {
     const TimePoint progress = being_stored ? first : std::max(first, lane.answered);
     const bool again = (moved.is(ErrorCode::kTimeout) || being_stored) &&
                        deadline - progress < running.transfer.patience;
-    if (!again && running.status) running.status = tl::unexpected(std::move(moved).error());
+    if (!again && running.status) running.status = std::unexpected(std::move(moved).error());
     // A broken connection fails at once.
     if (again && clock_.now() < deadline) (void)co_await scope_.sleep(clock_, kTransferLook);
   }

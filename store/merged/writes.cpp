@@ -60,7 +60,7 @@ Task<Result<std::string>> MergedWrites::mutate(RegisterKey key, Mutation mutatio
                      "the replica handling the write is not responding; try again");
     bool next = reply.is(ErrorCode::kUnavailable) || reply.is(ErrorCode::kNoSpace) ||
                 reply.is(ErrorCode::kOverloaded);
-    if (!next) co_return tl::unexpected<Error>(std::move(reply).error());
+    if (!next) co_return std::unexpected<Error>(std::move(reply).error());
   }
   if (topology_.is_gateway())
     co_return fail(ErrorCode::kUnavailable, "the gateway cannot reach any replica for this key");

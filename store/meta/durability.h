@@ -36,7 +36,7 @@ class Durability {
 
   bool failed() const { return error_.has_value(); }
   // REQUIRES: failed().
-  tl::unexpected<Error> error() const { return fail(error_->code, error_->message); }
+  std::unexpected<Error> error() const { return fail(error_->code, error_->message); }
   // The state of the disk is unknown: nothing more is acknowledged.
   void stop(const Error& error);
 

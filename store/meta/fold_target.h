@@ -31,7 +31,7 @@ struct ColdRow {
   bool reads_on = false;  // a cursor came to it, and will need the rows that follow
   std::string end = {};   // ... up to this key; empty: not known
 };
-inline tl::unexpected<Error> row_is_cold() {
+inline std::unexpected<Error> row_is_cold() {
   return fail(ErrorCode::kOverloaded, "the row is not cached in memory");
 }
 

@@ -60,7 +60,7 @@ Task<Status> FoldedReads::verify_now(uint64_t bytes_per_second) {
     Result<bool> done = false;
     std::function<void()> step = [&check, &done, bytes] { done = check->step(bytes); };
     co_await target_.aside(std::move(step));
-    if (!done) co_return tl::unexpected<Error>(done.error());
+    if (!done) co_return std::unexpected<Error>(done.error());
     if (*done) break;
     if (target_.wants_haste(read)) {
       budget.begin();

@@ -83,7 +83,7 @@ Task<Status> JournalArchive::add(File& file, std::string name, JournalHeader hea
                fmt::format("cannot archive {}: the file is damaged at byte {}", name, *end));
   if (!end) {
     (void)co_await disk_.remove(fresh);
-    co_return tl::unexpected<Error>(std::move(end).error());
+    co_return std::unexpected<Error>(std::move(end).error());
   }
   CO_TRY_STATUS(co_await disk_.rename(std::move(fresh), to));
   CO_TRY_STATUS(co_await disk_.sync_dir(dir_));

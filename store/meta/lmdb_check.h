@@ -75,7 +75,7 @@ class LmdbCheck {
   Status check_free(uint64_t page, std::string_view list);
   Status add_database(uint64_t page, const LmdbNode& node);
   bool before(std::string_view a, std::string_view b) const;
-  tl::unexpected<Error> damaged(uint64_t page, std::string_view how) const {
+  std::unexpected<Error> damaged(uint64_t page, std::string_view how) const {
     return file_->damaged(page, how);
   }
 

@@ -75,7 +75,7 @@ Task<Status> LmdbCompaction::copy_all(AfterStep after_step) {
     co_await lmdb_.turn_.acquire();
     const Result<Step> step = co_await copy_some();
     lmdb_.turn_.release();
-    if (!step) co_return tl::unexpected<Error>(step.error());
+    if (!step) co_return std::unexpected<Error>(step.error());
     if (*step == Step::kDone) co_return Status();
     while (*step == Step::kBehindCursor && lmdb_.long_cursor_) {
       lmdb_.reader_gone_.reset();
@@ -87,7 +87,7 @@ Task<Status> LmdbCompaction::copy_all(AfterStep after_step) {
 
 // Each step has a reader of its own. REQUIRES: it has the turn.
 Task<Result<LmdbCompaction::Step>> LmdbCompaction::copy_some() {
-  if (!followed_) co_return tl::unexpected<Error>(followed_.error());
+  if (!followed_) co_return std::unexpected<Error>(followed_.error());
   CO_TRY(const std::optional<FoldPosition> position, lmdb_.position());
   if (!position) co_return fail(ErrorCode::kOverloaded, "no metadata has been checkpointed yet");
   CO_TRY(LmdbReader reader, lmdb_.readers_->acquire());

@@ -10,7 +10,7 @@ RowKind kind_at(size_t level) { return level == 0 ? RowKind::kRoot : RowKind::kL
 }  // namespace
 
 void LmdbCursor::corrupt(const char* how) {
-  stop_at(std::move(row_corrupt(view_of(at_), how).value()));
+  stop_at(std::move(row_corrupt(view_of(at_), how).error()));
 }
 
 void LmdbCursor::stop_at(Error error) {
@@ -98,7 +98,7 @@ void LmdbCursor::settle(size_t level, int rc, std::string_view rest) {
     keys_[level] = lmdb_key.data();
     if (avoids_disk_ && !lmdb_.residency_.check_value(reader_.shared->map, kind_at(level), lmdb_key,
                                                       stored, walks_))
-      return stop_at(row_is_cold().value());
+      return stop_at(row_is_cold().error());
     if (!row_intact(kind_at(level), lmdb_key, stored)) return corrupt("checksum mismatch");
     if (level == 0 && !last_.empty() && lmdb_key <= last_)
       return corrupt("keys in a page are out of order");

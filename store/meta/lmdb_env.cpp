@@ -134,7 +134,7 @@ Result<MDB_env*> open_lmdb_env(const std::string& file, uint64_t map_bytes,
   const Status opened = open_at(env, file, map_bytes, databases);
   if (opened) return env;
   mdb_env_close(env);
-  return tl::unexpected<Error>(opened.error());
+  return std::unexpected<Error>(opened.error());
 }
 
 }  // namespace covey

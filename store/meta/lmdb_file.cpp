@@ -43,7 +43,7 @@ LmdbNode LmdbPage::node(size_t i) const {
   return LmdbNode::parse(bytes.data() + lmdb_node_offset(bytes.data(), i), leaf);
 }
 
-tl::unexpected<Error> LmdbFile::damaged(uint64_t page, std::string_view how) const {
+std::unexpected<Error> LmdbFile::damaged(uint64_t page, std::string_view how) const {
   return fail(ErrorCode::kCorrupt, fmt::format("page {} of {}: {}", page, name_, how));
 }
 
@@ -108,7 +108,7 @@ Result<LmdbFile::State> LmdbFile::read_state(uint64_t at, size_t number) const {
 
 Status LmdbFile::open_file(std::optional<uint64_t> transaction) {
   fd_ = ::open(name_.c_str(), O_RDONLY | O_CLOEXEC);
-  struct stat about {};
+  struct stat about{};
   if (fd_ < 0 || ::fstat(fd_, &about) != 0)
     return fail(errno == ENOENT ? ErrorCode::kNotFound : file_error_code(errno),
                 fmt::format("cannot open {}: {}", name_, std::strerror(errno)));

@@ -97,7 +97,7 @@ class LmdbFile {
   Result<uint64_t> long_value_at(const LmdbPage& page, const LmdbNode& node) const;
   // Returns how many pages it takes.
   Result<uint32_t> read_long_value(uint64_t first_page, uint64_t bytes, std::string& value) const;
-  tl::unexpected<Error> damaged(uint64_t page, std::string_view how) const;
+  std::unexpected<Error> damaged(uint64_t page, std::string_view how) const;
 
  private:
   explicit LmdbFile(std::string name) : name_(std::move(name)) {}

@@ -294,7 +294,7 @@ Result<std::unique_ptr<FoldCheck>> Lmdb::check() {
   auto check = LmdbCheck::open(file_, mdb_txn_id(reader.txn));
   if (!check) {
     readers_->release(reader);
-    return tl::unexpected<Error>(check.error());
+    return std::unexpected<Error>(check.error());
   }
   long_cursor_made();
   std::unique_ptr<FoldCheck> pinned =

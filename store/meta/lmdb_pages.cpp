@@ -205,7 +205,7 @@ bool LmdbResidency::has(const LmdbMap& map, uint64_t offset, uint64_t bytes) {
   return true;
 }
 
-tl::unexpected<Error> LmdbResidency::note(RowKind kind, std::string_view key, bool reads_on) {
+std::unexpected<Error> LmdbResidency::note(RowKind kind, std::string_view key, bool reads_on) {
   cold_->push_back({std::string(key), static_cast<char>(kind), reads_on});
   return row_is_cold();
 }

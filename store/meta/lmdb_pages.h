@@ -44,7 +44,7 @@ class LmdbResidency {
   // `value` is in the map, and belongs to the key.
   Status check_value(const LmdbMap& map, RowKind kind, std::string_view key, std::string_view value,
                      bool reads_on);
-  tl::unexpected<Error> note(RowKind kind, std::string_view key, bool reads_on);
+  std::unexpected<Error> note(RowKind kind, std::string_view key, bool reads_on);
   // Sets ColdRow::end of the row that was noted last.
   void end_last_note(std::string_view end);
 

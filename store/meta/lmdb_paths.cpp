@@ -69,7 +69,7 @@ Result<std::string> LmdbPaths::check(RowKind kind, std::string_view lmdb_key, Re
       check_around({kind, outline_.trees.at(kind), is_in_memory, {}}, lmdb_key, reason);
   if (last || last.is(ErrorCode::kOverloaded)) return last;
   const std::lock_guard lock(mutex_);
-  damage_ = tl::unexpected(last.error());
+  damage_ = std::unexpected(last.error());
   return last;
 }
 
@@ -187,7 +187,7 @@ Status LmdbPaths::check_long_value(const Path& path, size_t i) const {
   TRY(const uint64_t first, file_->long_value_at(leaf, node));
   TRY_STATUS(may_read(path, first, kLmdbPageHeaderBytes + node.size));
   if (const auto read = file_->read_long_value(first, node.size, value); !read)
-    return tl::unexpected(read.error());
+    return std::unexpected(read.error());
   if (row_intact(path.kind, node.key, value)) return {};
   return file_->damaged(leaf.number, "row checksum mismatch");
 }

@@ -51,6 +51,6 @@ inline std::string checksummed_row(RowKind kind, std::string_view lmdb_key,
 }
 
 Status lmdb_error(int rc, const char* doing);
-tl::unexpected<Error> row_corrupt(std::string_view lmdb_key, const char* how);
+std::unexpected<Error> row_corrupt(std::string_view lmdb_key, const char* how);
 
 }  // namespace covey

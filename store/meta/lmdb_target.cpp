@@ -34,7 +34,7 @@ Status lmdb_error(int rc, const char* doing) {
   }
 }
 
-tl::unexpected<Error> row_corrupt(std::string_view lmdb_key, const char* how) {
+std::unexpected<Error> row_corrupt(std::string_view lmdb_key, const char* how) {
   return fail(ErrorCode::kCorrupt,
               fmt::format("metadata row {}: {}; repair this node's copy from the other replicas",
                           hex_encode(lmdb_key.substr(0, 64)), how),
@@ -166,7 +166,7 @@ Result<std::optional<std::string>> Lmdb::look_up(LmdbReader& reader, std::string
     MDB_cursor* cursor = reader.cursors[level];
     int rc = mdb_cursor_get(cursor, &at, &data, MDB_SET_RANGE);
     if (rc != MDB_SUCCESS && rc != MDB_NOTFOUND)
-      return tl::unexpected<Error>(lmdb_error(rc, "looking up a row").error());
+      return std::unexpected<Error>(lmdb_error(rc, "looking up a row").error());
     if (rc == MDB_NOTFOUND || view_of(at) != lmdb_key) {
       TRY_STATUS(check_absence(cursor, kind, lmdb_key, rc, at, data));
       return std::optional<std::string>();

@@ -43,7 +43,7 @@ Task<Result<std::unique_ptr<Kv>>> open_kv(KvOptions options, Runtime runtime, Fo
   Status opened = co_await store->open();
   if (!opened) {
     co_await store->close();
-    co_return tl::unexpected<Error>(opened.error());
+    co_return std::unexpected<Error>(opened.error());
   }
   std::unique_ptr<Kv> kv = std::move(store);
   co_return std::move(kv);
@@ -58,7 +58,7 @@ Task<Status> check_file(std::string file, Runtime runtime, Pool& thread) {
   auto work = [file] { return check_lmdb_file(file); };
   auto checked = co_await thread.run(std::move(work));
   if (checked.is(ErrorCode::kNotFound)) co_return Status();
-  if (!checked) co_return tl::unexpected<Error>(checked.error());
+  if (!checked) co_return std::unexpected<Error>(checked.error());
   const Duration took = runtime.clock.now() - began;
   if (took >= kCheckWorthTelling)
     log_info("metadata check passed: {}, {} MiB read in {} ms", human_count(checked->rows, "row"),
@@ -82,7 +82,7 @@ Task<Result<std::unique_ptr<Kv>>> open_local_kv(KvOptions options, Runtime runti
   Status opened = co_await store->open();
   if (!opened) {
     co_await store->close();
-    co_return tl::unexpected<Error>(opened.error());
+    co_return std::unexpected<Error>(opened.error());
   }
   std::unique_ptr<Kv> kv = std::move(store);
   co_return std::move(kv);

@@ -46,7 +46,7 @@ Task<Result<Restored>> restore_kv(RestoreOptions options, Runtime runtime, Fresh
       std::string damage;
       auto kv = co_await attempt(options, runtime, fresh, snapshot, lenient ? &damage : nullptr);
       bool unusable = kv.is(ErrorCode::kCorrupt) || kv.is(ErrorCode::kInvalid);
-      if (!kv && !unusable) co_return tl::unexpected<Error>(kv.error());
+      if (!kv && !unusable) co_return std::unexpected<Error>(kv.error());
       if (!kv) {
         std::string from = snapshot.empty() ? "from the journals alone" : "from " + snapshot;
         restored.tried.push_back(from + ": " + kv.error().message);

@@ -30,7 +30,7 @@ Task<Status> check_reserve(Disk& disk, std::string folder) {
                  "not enough space for the snapshot in " + folder + "; free up space on that disk");
 }
 
-tl::unexpected<Error> snapshot_is_in_the_way() {
+std::unexpected<Error> snapshot_is_in_the_way() {
   return fail(ErrorCode::kOverloaded, "the metadata store is busy; try again");
 }
 
@@ -61,7 +61,7 @@ Task<Status> sort_rows(Disk& disk, SnapshotPace& pace, RowSorter& sorter, std::s
       if (done && (*done || sorter.is_full())) sorter.sort();
     };
     co_await target.aside(std::move(step));
-    if (!done) co_return tl::unexpected<Error>(done.error());
+    if (!done) co_return std::unexpected<Error>(done.error());
     if (*done) co_return Status();
     if (target.wants_cursors_back()) co_return snapshot_is_in_the_way();
     if (sorter.is_full()) {
@@ -164,7 +164,7 @@ Task<Status> unless(bool cancelled) {
   co_return Status();
 }
 
-tl::unexpected<Error> about(const std::string& path, const Error& error) {
+std::unexpected<Error> about(const std::string& path, const Error& error) {
   return fail(error.code, path + ": " + error.message);
 }
 
@@ -178,7 +178,7 @@ Task<Result<KvSnapshot>> write_snapshot(Disk& disk, Clock& clock, SnapshotSource
   if (done) {
     std::function<Task<Status>()> go_on = [&source] { return unless(source.cancelled); };
     auto found = co_await read_snapshot(disk, fresh, {}, std::move(go_on));
-    if (!found) done = tl::unexpected<Error>(found.error());
+    if (!found) done = std::unexpected<Error>(found.error());
     if (found && found->rows != snapshot.rows)
       done = fail(ErrorCode::kCorrupt, fresh + " failed verification after it was written");
   }
@@ -186,7 +186,7 @@ Task<Result<KvSnapshot>> write_snapshot(Disk& disk, Clock& clock, SnapshotSource
   if (done) done = co_await disk.sync_dir(folder_of(path));
   if (done) co_return snapshot;
   (void)co_await disk.remove(fresh);
-  co_return tl::unexpected<Error>(done.error());
+  co_return std::unexpected<Error>(done.error());
 }
 
 Task<Result<KvSnapshot>> read_snapshot(Disk& disk, std::string path, RowSink each,

@@ -29,12 +29,12 @@ Task<Result<std::vector<SnapshotFile>>> list_snapshots(Disk& disk, std::string f
   std::vector<SnapshotFile> found;
   auto names = co_await disk.list(folder);
   if (names.is(ErrorCode::kNotFound)) co_return found;
-  if (!names) co_return tl::unexpected<Error>(names.error());
+  if (!names) co_return std::unexpected<Error>(names.error());
   for (const std::string& name : *names) {
     if (!is_snapshot_name(name)) continue;
     auto covers = co_await read_snapshot_header(disk, folder + "/" + name);
     if (covers.is(ErrorCode::kIo) || covers.is(ErrorCode::kOverloaded))
-      co_return tl::unexpected<Error>(covers.error());
+      co_return std::unexpected<Error>(covers.error());
     if (covers)
       found.push_back({name, *covers});
     else
@@ -73,7 +73,7 @@ Task<Status> Snapshots::look() {
       continue;
     }
     auto file = co_await runtime_.disk.open(folders_.archive() + "/" + name, Disk::Open::kRead);
-    if (file.is(ErrorCode::kOverloaded)) co_return tl::unexpected<Error>(file.error());
+    if (file.is(ErrorCode::kOverloaded)) co_return std::unexpected<Error>(file.error());
     if (file) copies.push_back({*generation, (*file)->size()});
   }
   copies_ = std::move(copies);
@@ -156,7 +156,7 @@ Task<Result<KvSnapshot>> Snapshots::make() {
   std::string fresh = folders_.snapshots() + "/next";
   for (const char* ending : kLeftoverEndings) {  // a crash leaves these, and their space is needed
     Status gone = co_await runtime_.disk.remove(fresh + ending);
-    if (!gone && !gone.is(ErrorCode::kNotFound)) co_return tl::unexpected<Error>(gone.error());
+    if (!gone && !gone.is(ErrorCode::kNotFound)) co_return std::unexpected<Error>(gone.error());
   }
   CO_TRY(DiskSpace space, co_await runtime_.disk.space(folders_.top));
   // How large it will be is not known before; the last one is a good guess.
@@ -188,7 +188,7 @@ Task<Status> Snapshots::take() {
   if (std::exchange(asked_, false)) too_little_bytes_ = 0;
   auto made = co_await make();
   Status done;
-  if (!made) done = tl::unexpected<Error>(made.error());
+  if (!made) done = std::unexpected<Error>(made.error());
   if (done) done = co_await look();
   if (done) done = co_await prune(kKept);
   running_ = false;

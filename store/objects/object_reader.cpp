@@ -77,7 +77,7 @@ Task<Result<GetResult>> ObjectReader::open(GetRequest request, bool with_body, T
   if (fits && request.part_number != 0) {
     fits = co_await apply_part_range(head, request.part_number, result, deadline);
     if (!fits && !fits.is(ErrorCode::kInvalidPart))
-      co_return tl::unexpected<Error>(std::move(fits).error());
+      co_return std::unexpected<Error>(std::move(fits).error());
   } else if (fits && request.range) {
     fits = apply_range(*request.range, result);
   }

@@ -277,7 +277,7 @@ Task<Status> Rewrapper::rewrap_one(Walk& walk, BucketRef bucket, ListedVersion v
     walk.row.set_moved(true);  // the next pass looks again
     co_return Status();
   }
-  if (!for_good(done.error())) co_return tl::unexpected<Error>(std::move(done).error());
+  if (!for_good(done.error())) co_return std::unexpected<Error>(std::move(done).error());
   walk.leave(bucket->name + "/" + key, done.error().message);
   co_return Status();
 }

@@ -96,7 +96,7 @@ Task<Result<ListVersionsResult>> Store::list_behind_old_id(ListVersionsRequest r
                                                            TimePoint deadline) {
   const auto name = co_await heads_.known_version(request.bucket, request.key_marker,
                                                   request.version_marker, deadline);
-  if (!name && !name.is(ErrorCode::kNoSuchVersion)) co_return tl::unexpected<Error>(name.error());
+  if (!name && !name.is(ErrorCode::kNoSuchVersion)) co_return std::unexpected<Error>(name.error());
   // An unknown id may look like one without an order.
   request.version_marker = name && name->order > 0 ? name->text() : "unknown";
   co_return co_await covey::list_versions(rows_, std::move(request), deadline);

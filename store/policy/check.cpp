@@ -9,7 +9,7 @@ namespace {
 
 constexpr std::string_view kBucketArn = "arn:aws:s3:::";
 
-tl::unexpected<Error> wrong(std::string message) {
+std::unexpected<Error> wrong(std::string message) {
   return fail(ErrorCode::kInvalid, std::move(message));
 }
 

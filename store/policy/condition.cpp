@@ -134,7 +134,7 @@ std::optional<bool> same_text(const ConditionTest& test, const Pattern& wanted,
   return matches(pattern, given, reading.steps);
 }
 
-tl::unexpected<Error> bad_value(std::string_view test, std::string_view value) {
+std::unexpected<Error> bad_value(std::string_view test, std::string_view value) {
   return fail(ErrorCode::kInvalid,
               "Invalid value in Conditions for " + std::string(test) + ": " + std::string(value));
 }

@@ -16,10 +16,10 @@ using Texts = std::vector<std::string>;
 constexpr size_t kDepthMax = 8;
 constexpr std::string_view kVersionWithVariables = "2012-10-17", kVersionBefore = "2008-10-17";
 
-tl::unexpected<Error> wrong_document(std::string message) {
+std::unexpected<Error> wrong_document(std::string message) {
   return fail(ErrorCode::kInvalid, std::move(message));
 }
-tl::unexpected<Error> missing(std::string_view field) {
+std::unexpected<Error> missing(std::string_view field) {
   return wrong_document("Missing required field " + std::string(field));
 }
 

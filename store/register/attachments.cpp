@@ -29,7 +29,7 @@ Task<Result<std::string>> look_for_attachment(ReplicaCalls& calls, ReplicasRef a
     if (reply.answer == Answer::kError && reply.code == ErrorCode::kCorrupt)
       error = Error{reply.code, reply.message, reply.detail};
   }
-  co_return tl::unexpected<Error>(std::move(error));
+  co_return std::unexpected<Error>(std::move(error));
 }
 
 Task<Result<std::string>> read_attachment(ReplicaCalls& calls, PartitionId partition,

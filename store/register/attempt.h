@@ -17,23 +17,23 @@ struct Setback {
 };
 
 template <class T>
-struct Attempt : tl::expected<T, Setback> {
-  using tl::expected<T, Setback>::expected;
+struct Attempt : std::expected<T, Setback> {
+  using std::expected<T, Setback>::expected;
   Attempt(Result<T> result)  // its error is final
       : Attempt(result ? Attempt(*std::move(result))
-                       : Attempt(tl::unexpected<Setback>(std::move(result).error()))) {}
+                       : Attempt(std::unexpected<Setback>(std::move(result).error()))) {}
 };
 
 // What most operations end with when they do not succeed.
 inline Error no_quorum() {
   return {ErrorCode::kUnavailable, "cannot reach a quorum of the partition's replicas", {}};
 }
-inline tl::unexpected<Error> bucket_changed() {
+inline std::unexpected<Error> bucket_changed() {
   return fail(ErrorCode::kStale, "the bucket was modified during the request; try again");
 }
 
-inline tl::unexpected<Setback> try_again(Error why = no_quorum()) {
-  return tl::unexpected<Setback>(Setback(std::move(why), true));
+inline std::unexpected<Setback> try_again(Error why = no_quorum()) {
+  return std::unexpected<Setback>(Setback(std::move(why), true));
 }
 
 }  // namespace covey

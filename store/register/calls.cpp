@@ -81,7 +81,7 @@ Task<Status> ReplicaCalls::on_quorum(ReplicasRef at, Request& request, TimePoint
     }
     if (at->sets.quorum(replies.who(said_yes))) co_return Status();
     bool arrived = co_await more(replies, deadline);
-    if (!arrived) co_return tl::unexpected<Error>(std::move(error));
+    if (!arrived) co_return std::unexpected<Error>(std::move(error));
   }
 }
 

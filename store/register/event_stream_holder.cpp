@@ -7,7 +7,7 @@ namespace {
 
 constexpr Duration kLookAtWritesEvery = std::chrono::milliseconds(2);
 
-tl::unexpected<Error> stream_lost() {
+std::unexpected<Error> stream_lost() {
   return fail(ErrorCode::kStale, "the leadership of the partition has changed");
 }
 
@@ -61,7 +61,7 @@ Task<Result<ChangePage>> EventStreamHolder::page(StreamName stream, Ballot ballo
 Task<Status> EventStreamHolder::await_writes(PartitionId partition, Rank last,
                                              HeldEventStreams::Writes which, TimePoint deadline) {
   while (holdings_.streams.under_way(partition, last, which) && !SEEDED_BUG("feed-open")) {
-    if (!calls_.in_time(deadline)) co_return tl::unexpected<Error>(no_quorum());
+    if (!calls_.in_time(deadline)) co_return std::unexpected<Error>(no_quorum());
     co_await calls_.pause(kLookAtWritesEvery);
   }
   if (held(partition) != last.ballot) co_return stream_lost();
@@ -110,7 +110,7 @@ Task<Result<ChangePage>> EventStreamHolder::inherited_page(StreamName stream, Ba
     if (!settled.contains(at.key)) {
       RegisterKey key{TableId::kChanges, stream.partition, at.key};
       auto row = co_await holder_.settle_change(std::move(key), ballot, deadline);
-      if (!row && page.positions == 0) co_return tl::unexpected<Error>(std::move(row).error());
+      if (!row && page.positions == 0) co_return std::unexpected<Error>(std::move(row).error());
       if (!row) {  // many rows in doubt take more than one page's time
         page.reach = below(at.position);
         break;

@@ -42,7 +42,7 @@ Task<Status> Fences::raise(PartitionId partition, Fence fence, TimePoint deadlin
     Majority majority{replies.who(said_yes), named};
     const bool full =
         co_await await_lease_holders(calls_, at, partition, std::move(majority), replies, deadline);
-    if (!full) raised = tl::unexpected<Error>(no_quorum());
+    if (!full) raised = std::unexpected<Error>(no_quorum());
   }
   // The bucket has changed, whether or not a quorum was heard in time.
   if (owed_ < kFencesOwedMax && replies.who(said_yes).size() < replies.asked()) {

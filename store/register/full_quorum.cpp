@@ -73,7 +73,7 @@ Task<Status> outlast_leases(ReplicaCalls& calls, PartitionId partition, TimePoin
   for (const NodeId& node : at->all) calls.ask(replies, node, revoke, deadline);
   while (!at->sets.quorum(replies.who(said_yes))) {
     const bool more = co_await calls.more(replies, deadline);
-    if (!more) co_return tl::unexpected<Error>(no_quorum());
+    if (!more) co_return std::unexpected<Error>(no_quorum());
   }
   co_return Status();
 }

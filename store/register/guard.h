@@ -39,7 +39,7 @@ struct BlockUnderWay {
 // The detail of a kConflict: nothing was written. Write the row again when the block is on a
 // quorum.
 inline constexpr std::string_view kBlockLate = "block-late";
-inline tl::unexpected<Error> block_late() {
+inline std::unexpected<Error> block_late() {
   return fail(ErrorCode::kConflict, "the data block for this write has not arrived yet",
               std::string(kBlockLate));
 }

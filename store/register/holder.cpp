@@ -99,10 +99,10 @@ Task<Result<std::string>> Holder::execute_locked(RegisterKey key, std::string st
           co_await decide(*table, key, mutation, ballot, state, known != nullptr, deadline);
       if (!decided) {
         Setback& setback = decided.error();
-        if (setback.error.detail == kSlowMetadata) co_return tl::unexpected<Error>(setback.error);
+        if (setback.error.detail == kSlowMetadata) co_return std::unexpected<Error>(setback.error);
         if (setback.again && setback.error.code != ErrorCode::kNoSpace) continue;
         if (!setback.again) holdings_.learnt.keep(store_key, std::move(state));
-        co_return tl::unexpected<Error>(std::move(setback.error));
+        co_return std::unexpected<Error>(std::move(setback.error));
       }
       write = std::move(*decided);
     }
@@ -125,10 +125,10 @@ Task<Result<std::string>> Holder::execute_locked(RegisterKey key, std::string st
         holdings_.learnt.keep(store_key, std::move(fresh));
         co_return std::move(write.reply);
       case Sending::kStale: co_return bucket_changed();
-      case Sending::kNotSent: co_return tl::unexpected<Error>(std::move(sent.error));
+      case Sending::kNotSent: co_return std::unexpected<Error>(std::move(sent.error));
       case Sending::kFailed:
         holdings_.drop(key.partition, ballot);
-        co_return tl::unexpected<Error>(std::move(sent.error));
+        co_return std::unexpected<Error>(std::move(sent.error));
       case Sending::kRefused: holdings_.drop(key.partition, ballot); continue;  // never sent
       case Sending::kFloor: holdings_.saw(sent.floor.ballot); break;
       case Sending::kInDoubt: break;
@@ -139,7 +139,7 @@ Task<Result<std::string>> Holder::execute_locked(RegisterKey key, std::string st
     error = std::move(written.error().error);
     if (!written.error().again) break;
   }
-  co_return tl::unexpected<Error>(std::move(error));
+  co_return std::unexpected<Error>(std::move(error));
 }
 
 // Nothing may suspend between a write's rank and this replica's Accept, so its rows are loaded now.
@@ -192,11 +192,11 @@ Task<Attempt<RegisterTable::Write>> Holder::decide(const RegisterTable& table, R
     // Every change of a key with companions first commits a head in doubt, with its rows.
     if (!state.chosen && (!ranges.empty() || !state.companions.empty())) {
       auto committed = co_await writer_.commit(key, state, ballot, deadline);
-      if (!committed) co_return tl::unexpected<Setback>(std::move(committed.error()));
+      if (!committed) co_return std::unexpected<Setback>(std::move(committed.error()));
     }
     if (!ranges.empty()) {
       auto looked = co_await look_at(key, state, ballot, std::move(ranges), deadline);
-      if (!looked) co_return tl::unexpected<Setback>(std::move(looked.error()));
+      if (!looked) co_return std::unexpected<Setback>(std::move(looked.error()));
       companions = std::move(*looked);
     }
     const std::string_view remains = current ? std::string_view() : state.entry.row;
@@ -209,12 +209,12 @@ Task<Attempt<RegisterTable::Write>> Holder::decide(const RegisterTable& table, R
     const bool rests = !write || !state.entry.names.empty() || !write->companions.empty();
     if (!state.chosen && !hasty && rests) {
       auto committed = co_await writer_.commit(key, state, ballot, deadline);
-      if (!committed) co_return tl::unexpected<Setback>(std::move(committed.error()));
+      if (!committed) co_return std::unexpected<Setback>(std::move(committed.error()));
     }
     if (write) co_return std::move(*write);
     // The client is refused only because of a chosen state that was learnt after it asked.
     CHECK((fresh && state.chosen) || hasty || SEEDED_BUG("register-cached-412"));
-    co_return tl::unexpected<Setback>(std::move(write.error()));
+    co_return std::unexpected<Setback>(std::move(write.error()));
   }
 }
 
@@ -242,7 +242,7 @@ Task<Attempt<std::vector<std::vector<CompanionRow>>>> Holder::look_at(
       // A write has one change row at most, so these two go first.
       state.companions.push_back(std::move(one)), state.companions.push_back(std::move(**change));
       auto committed = co_await writer_.commit(key, state, ballot, deadline);
-      if (!committed) co_return tl::unexpected<Setback>(std::move(committed.error()));
+      if (!committed) co_return std::unexpected<Setback>(std::move(committed.error()));
       co_return try_again();
     }
   }
@@ -252,7 +252,7 @@ Task<Attempt<std::vector<std::vector<CompanionRow>>>> Holder::look_at(
   for (auto& [name, one] : in_doubt)
     if (state.companions.size() + 1 < kCompanionsMax) state.companions.push_back(std::move(one));
   auto committed = co_await writer_.commit(key, state, ballot, deadline);
-  if (!committed) co_return tl::unexpected<Setback>(std::move(committed.error()));
+  if (!committed) co_return std::unexpected<Setback>(std::move(committed.error()));
   if (!all) co_return try_again();
   co_return rows;
 }

@@ -17,7 +17,7 @@ constexpr int kAskedAgainMax = 3;
 constexpr int kFloorsMetMax = 4;
 constexpr Duration kChangeStep = std::chrono::milliseconds(1000);
 
-tl::unexpected<Error> ballot_lost() {
+std::unexpected<Error> ballot_lost() {
   return fail(ErrorCode::kStale, "the leadership of the partition has changed");
 }
 
@@ -216,7 +216,7 @@ Task<Result<KeyState>> Learner::judge(LearnRequest request, ReplicasRef at, Repl
       co_return ballot_lost();
     }
     bool arrived = co_await calls_.more(replies, deadline);
-    if (!arrived) co_return tl::unexpected<Error>(no_quorum());
+    if (!arrived) co_return std::unexpected<Error>(no_quorum());
   }
 }
 
@@ -250,7 +250,7 @@ Task<Result<std::vector<Replies::Answer>>> Learner::ask_rows(ReplicasRef at, con
     if (!heard.nacked) arrived = co_await calls_.more(replies, deadline);
     if (arrived) continue;
     if (heard.nacked) holdings_.drop(request.key.partition, ballot);
-    co_return tl::unexpected<Error>(no_quorum());
+    co_return std::unexpected<Error>(no_quorum());
   }
   // What comes later is not looked at.
   std::vector<Replies::Answer> answers;
@@ -317,7 +317,7 @@ Task<Result<Learner::Changes>> Learner::learn_changes(StreamName stream, Ballot 
     if (one.reply.cut) learnt.reach = std::min(learnt.reach, from_sortable(one.reply.last));
     for (const Companion& row : one.reply.companions) {
       const std::string_view name = row.name.key;
-      if (name.size() <= kSortableRankBytes) co_return tl::unexpected<Error>(no_quorum());
+      if (name.size() <= kSortableRankBytes) co_return std::unexpected<Error>(no_quorum());
       positions[from_sortable(name.substr(0, kSortableRankBytes))] =
           name.substr(kSortableRankBytes);
       rows[name.substr(kSortableRankBytes)].add(one.from, row);
@@ -344,7 +344,7 @@ Task<Result<std::optional<Companion>>> Learner::change_of(const RegisterTable& t
   LearnPositionsRequest request =
       positions_request(stream_of(key.partition, key.key), ballot, below(rank), 1);
   Reply reply = co_await calls_.ask(from, request, calls_.within(*at, kChangeStep, deadline));
-  if (!said_yes(reply)) co_return tl::unexpected<Error>(no_quorum());
+  if (!said_yes(reply)) co_return std::unexpected<Error>(no_quorum());
   for (Companion& one : reply.companions) {
     one.name.key.erase(0, kSortableRankBytes);
     if (one.entry.rank == rank && table.is_described_by(key.key, one.name.key))

@@ -34,7 +34,7 @@ Task<Attempt<void>> Holder::resolve(RegisterKey key, Lost lost, bool can_repeat,
     co_return fail(ErrorCode::kUnknownOutcome,
                    "the outcome of the write is unknown; read the key to check");
   const ErrorCode code = can_repeat ? ErrorCode::kUnavailable : ErrorCode::kConflict;
-  co_return tl::unexpected(
+  co_return std::unexpected(
       Setback({code, "another write was in progress; try again", {}}, can_repeat));
 }
 

@@ -168,9 +168,9 @@ Task<Result<RangePage>> RangeReader::range(RangeQuery query, TimePoint deadline)
     CO_TRY(ReplicasRef at, calls_.replicas(query.partition));
     auto page = co_await range_once(query, at, deadline);
     if (page) co_return std::move(*page);
-    if (!page.error().again) co_return tl::unexpected<Error>(std::move(page.error().error));
+    if (!page.error().again) co_return std::unexpected<Error>(std::move(page.error().error));
   }
-  co_return tl::unexpected<Error>(no_quorum());
+  co_return std::unexpected<Error>(no_quorum());
 }
 
 Task<Attempt<RangePage>> RangeReader::range_once(RangeQuery query, ReplicasRef at,
@@ -186,7 +186,7 @@ Task<Attempt<RangePage>> RangeReader::range_once(RangeQuery query, ReplicasRef a
     mine = co_await walk_of(*first, request, until);
     if (mine || !mine.error().again) break;
   }
-  if (!mine) co_return tl::unexpected<Setback>(std::move(mine.error()));
+  if (!mine) co_return std::unexpected<Setback>(std::move(mine.error()));
   std::rotate(order.begin(), first, first + 1);
 
   // The same walk elsewhere, as far as this one went.
@@ -194,7 +194,7 @@ Task<Attempt<RangePage>> RangeReader::range_once(RangeQuery query, ReplicasRef a
   request.limit = UINT64_MAX;
   request.range_want = RangeWant::kDigest;
   auto walks = co_await walk_elsewhere(at, order, request, until);
-  if (!walks) co_return tl::unexpected<Setback>(std::move(walks.error()));
+  if (!walks) co_return std::unexpected<Setback>(std::move(walks.error()));
   std::vector<NodeId> agree{order[0]}, differ, answered{order[0]};
   for (const auto& [node, theirs] : walks->answers()) {
     if (!said_yes(theirs)) continue;
@@ -216,7 +216,7 @@ Task<Attempt<RangePage>> RangeReader::range_once(RangeQuery query, ReplicasRef a
   // Whatever is not the same in all lists is settled. Keys that are equal in the lists of a quorum
   // are agreed.
   auto theirs = co_await merged_walk(std::move(differ), std::move(request), until);
-  if (!theirs) co_return tl::unexpected<Setback>(std::move(theirs.error()));
+  if (!theirs) co_return std::unexpected<Setback>(std::move(theirs.error()));
   if (at->covers(named | theirs->named, answered)) clear_doubts(*mine);
   co_return co_await settle_range(std::move(query), std::move(*mine), std::move(*theirs),
                                   &KeyReader::read, deadline);

@@ -49,12 +49,12 @@ Task<Result<ReadResult>> KeyReader::read(RegisterKey key, bool with_inline, Fenc
     }
     auto result = co_await read_once(wanted, at);
     if (result) co_return std::move(*result);
-    if (!result.error().again) co_return tl::unexpected<Error>(std::move(result.error().error));
+    if (!result.error().again) co_return std::unexpected<Error>(std::move(result.error().error));
     wanted.first_try = false;
     error.code = result.error().error.code;
     error.detail = result.error().error.detail;
   }
-  co_return tl::unexpected<Error>(std::move(error));
+  co_return std::unexpected<Error>(std::move(error));
 }
 
 Task<Result<ReadResult>> KeyReader::read_left(RegisterKey key, bool with_inline, Fence fence,
@@ -187,7 +187,7 @@ Task<Attempt<ReadResult>> KeyReader::read_once(Wanted wanted, ReplicasRef at) {
     if (reply.has_entry && reply.entry.rank == judged.rank)
       co_return co_await result_of(std::move(wanted), std::move(reply));
   auto reply = co_await fetch(wanted.key, std::move(judged), full, wanted.fence, until);
-  if (!reply) co_return tl::unexpected<Setback>(std::move(reply.error()));
+  if (!reply) co_return std::unexpected<Setback>(std::move(reply.error()));
   co_return co_await result_of(std::move(wanted), std::move(*reply));
 }
 
@@ -227,7 +227,7 @@ Task<Attempt<Reply>> KeyReader::fetch(RegisterKey key, Judged judged, Want want,
 Task<Attempt<ReadResult>> KeyReader::relay(Wanted wanted, ReplicasRef at, Judged judged) {
   const TimePoint until = calls_.within(*at, kReadStep, wanted.deadline);
   auto found = co_await fetch(wanted.key, judged, Want::kAll, wanted.fence, until);
-  if (!found) co_return tl::unexpected<Setback>(std::move(found.error()));
+  if (!found) co_return std::unexpected<Setback>(std::move(found.error()));
   if (!belong(found->entry, found->companions)) co_return try_again();
   if (SEEDED_BUG("register-relay-skipped"))
     co_return co_await result_of(std::move(wanted), std::move(*found));

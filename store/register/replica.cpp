@@ -213,7 +213,7 @@ Task<bool> Replica::completes_quorum(PartitionId partition, BlockUnderWay block)
       co_await await_block(partition, block.version, clock_.after(kBlockFollowsWithin));
   const auto at = placement_.of(partition);
   const std::vector<NodeId> have{placement_.self(), block.stored_at};
-  co_return here&& at && (*at)->sets.quorum(have);
+  co_return here && at && (*at)->sets.quorum(have);
 }
 
 void Replica::mark_committed(const std::vector<CommitNotice>& notices) {

@@ -191,7 +191,7 @@ Task<Result<std::vector<WallTime>>> RegisterService::clocks(PartitionId partitio
     }
     if (at->sets.quorum(told)) co_return clocks;
     const bool more = co_await calls_.more(replies, deadline);
-    if (!more) co_return tl::unexpected<Error>(no_quorum());
+    if (!more) co_return std::unexpected<Error>(no_quorum());
   }
 }
 
@@ -284,7 +284,7 @@ Task<Reply> RegisterService::serve_placed(NodeId from, Request& request) {
   if (awaits_block && !replica_.is_overtaken(*accept)) {
     const bool stored =
         co_await replica_.completes_quorum(request.key.partition, *accept->guard.block);
-    if (!stored) co_return refusal(block_late().value()).reply;
+    if (!stored) co_return refusal(block_late().error()).reply;
   }
   const bool writes = accept || request.verb() == Verb::kPropose;
   if (writes && replica_.behind()) co_await replica_.relief(clock_.after(kReliefMax));

@@ -13,11 +13,11 @@ Task<Status> Holder::settle(RegisterKey key, Rank above, TimePoint deadline) {
   bool turn = co_await take_turn(store_key, deadline);
   if (!turn)
     co_return fail(ErrorCode::kOverloaded, "too many concurrent writes to this key; try again");
-  Status done = tl::unexpected<Error>(no_quorum());
+  Status done = std::unexpected<Error>(no_quorum());
   while (calls_.in_time(deadline)) {
     auto ballot = co_await takeovers_.hold(key.partition, deadline);
     if (!ballot) {
-      done = tl::unexpected<Error>(std::move(ballot.error()));
+      done = std::unexpected<Error>(std::move(ballot.error()));
       break;
     }
     if (*ballot < above.ballot) {
@@ -31,7 +31,7 @@ Task<Status> Holder::settle(RegisterKey key, Rank above, TimePoint deadline) {
       break;
     }
     if (settled.error().error.code == ErrorCode::kNoSpace) {
-      done = tl::unexpected<Error>(std::move(settled.error().error));
+      done = std::unexpected<Error>(std::move(settled.error().error));
       break;
     }
     co_await calls_.back_off(deadline);
@@ -49,7 +49,7 @@ Task<Result<std::optional<Entry>>> Holder::settle_change(RegisterKey key, Ballot
     co_return fail(ErrorCode::kOverloaded, "too many concurrent writes to this key; try again");
   auto settled = co_await settle_under(ballot, std::move(head), std::move(key), Rank{}, deadline);
   turns_.release(store_key);
-  if (!settled) co_return tl::unexpected<Error>(std::move(settled.error().error));
+  if (!settled) co_return std::unexpected<Error>(std::move(settled.error().error));
   co_return std::move(*settled);
 }
 
@@ -76,7 +76,7 @@ Task<Attempt<std::optional<Entry>>> Holder::settle_under(Ballot ballot, Register
   if (!state) co_return try_again(std::move(state.error()));
   if (companion && !state->chosen) {
     auto committed = co_await writer_.commit(head, *state, ballot, deadline);
-    if (!committed) co_return tl::unexpected<Setback>(std::move(committed.error()));
+    if (!committed) co_return std::unexpected<Setback>(std::move(committed.error()));
   }
   Result<KeyState> row = *state;
   if (companion) row = co_await learner_.learn(key, ballot, deadline);
@@ -105,7 +105,7 @@ Task<Attempt<std::optional<Entry>>> Holder::settle_under(Ballot ballot, Register
     state->companions.push_back({{key.table, key.key}, std::move(row->entry)});
   }
   auto committed = co_await writer_.commit(std::move(head), *state, ballot, deadline);
-  if (!committed) co_return tl::unexpected<Setback>(std::move(committed.error()));
+  if (!committed) co_return std::unexpected<Setback>(std::move(committed.error()));
   if (chosen) chosen->rank = state->entry.rank;
   co_return chosen;
 }

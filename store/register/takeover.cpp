@@ -29,7 +29,7 @@ Task<Result<Ballot>> Takeovers::hold(PartitionId partition, TimePoint deadline) 
   while (true) {
     std::optional<Ballot> held = holdings_.held(partition);
     if (held && held->epoch == calls_.epoch()) co_return *held;
-    if (!calls_.in_time(deadline)) co_return tl::unexpected<Error>(no_quorum());
+    if (!calls_.in_time(deadline)) co_return std::unexpected<Error>(no_quorum());
     if (!std::exchange(loaded, true)) {
       const PrepareRequest prepare = prepare_of(partition);
       CO_TRY_STATUS(co_await calls_.load_as_holder(prepare, deadline));
@@ -45,7 +45,7 @@ Task<Result<Ballot>> Takeovers::hold(PartitionId partition, TimePoint deadline) 
     Status taken = co_await take_over(partition, deadline);
     one.under_way = false;
     one.ended.set();
-    if (!taken) co_return tl::unexpected<Error>(taken.error());
+    if (!taken) co_return std::unexpected<Error>(taken.error());
   }
 }
 
@@ -82,7 +82,7 @@ Task<Status> Takeovers::learn_streams(PartitionId partition, Ballot ballot, Time
       CO_TRY(KeyState state, co_await learner_.learn(key, ballot, deadline));
       if (!state.chosen) {
         auto committed = co_await writer_.commit(key, state, ballot, deadline);
-        if (!committed) co_return tl::unexpected<Error>(std::move(committed.error().error));
+        if (!committed) co_return std::unexpected<Error>(std::move(committed.error().error));
       }
       holdings_.streams.set(stream_of(partition, key.key), std::move(state.entry.row));
       range.begin = key.key + '\0';
@@ -119,7 +119,7 @@ Task<Result<Takeovers::Promised>> Takeovers::prepare(PartitionId partition, Time
                      "cannot read this replica's election state: " + own.error().message,
                      std::string(kDamagedPromise));
     }
-    if (!own) co_return tl::unexpected<Error>(own.error());
+    if (!own) co_return std::unexpected<Error>(own.error());
     const TimePoint turn_ends = end_of_rivals_turn(*at, partition, own->promised);
     if (calls_.clock().now() < turn_ends && turn_ends < deadline) {
       co_await calls_.clock().sleep(turn_ends - calls_.clock().now());

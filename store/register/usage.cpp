@@ -209,7 +209,7 @@ Task<Result<bool>> UsageRows::count_some(std::vector<PartitionId> partitions) {
   if (done) done = co_await kv_.write(std::move(batch));
   if (!done) {
     for (PartitionId partition : walked) forget(partition);
-    co_return tl::unexpected<Error>(std::move(done).error());
+    co_return std::unexpected<Error>(std::move(done).error());
   }
   co_return true;
 }

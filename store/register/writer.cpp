@@ -213,9 +213,8 @@ bool RowWriter::may_guard(PartitionId partition) const {
   if (!at || !is_quorum_far(calls_.topology(), **at) || replica_.behind()) return false;
   const auto pause = no_guards_until_.find(partition);
   if (pause != no_guards_until_.end() && calls_.clock().now() < pause->second) return false;
-  return std::ranges::all_of((*at)->others, [&](const NodeId& node) {
-    return (*at)->sets.quorum({calls_.self(), node});
-  });
+  return std::ranges::all_of(
+      (*at)->others, [&](const NodeId& node) { return (*at)->sets.quorum({calls_.self(), node}); });
 }
 
 bool RowWriter::knows_fence(PartitionId partition, const Ballot& ballot, const Fence& fence) const {
@@ -274,7 +273,7 @@ Task<Result<std::vector<Attachment>>> RowWriter::attachments_of(PartitionId part
     } else if (search.without.size() < at->all.size()) {
       // Whoever had the row, and with it what it names, may just have gone: written again without,
       // the row would be chosen with its data on that one replica.
-      co_return tl::unexpected<Error>(std::move(value.error()));
+      co_return std::unexpected<Error>(std::move(value.error()));
     }
   }
   co_return attachments;

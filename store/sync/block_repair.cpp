@@ -481,7 +481,7 @@ Task<Status> BlockRepair::fetch_some(CatchUp& run, Batch& batch, std::span<const
     if (fetched || fetched.is(ErrorCode::kNotFound) || fetched.is(ErrorCode::kCorrupt) ||
         (fetched.is(ErrorCode::kStale) && blocks_.segments().index().refused(some[i].id.version)))
       continue;
-    if (all) all = tl::unexpected<Error>(fetched.error());
+    if (all) all = std::unexpected<Error>(fetched.error());
   }
   co_return all;
 }

@@ -31,7 +31,7 @@ Task<Status> restore_rows(SegmentStore& segments, PartitionId home,
     if (one.id.index != 0 || one.bytes > kInlineBytesMax + kCipherTagBytes) continue;
     const auto record = co_await segments.read_record({home, one.id});
     if (record.is(ErrorCode::kNotFound)) continue;
-    if (!record) co_return tl::unexpected<Error>(record.error());
+    if (!record) co_return std::unexpected<Error>(record.error());
     if (!record->first.owner.bucket.is_zero()) continue;
     WriteBatch batch;
     batch.put(body_row_key(home, one.id.version), std::string(record->second.view()));
@@ -68,7 +68,7 @@ Task<Status> HandOver::verify_if_alone(PartitionId partition, TimePoint deadline
       budget.begin();
       auto record = co_await blocks_.segments().read_record({partition, one.id});
       if (record.is(ErrorCode::kIo) || record.is(ErrorCode::kOverloaded))
-        co_return tl::unexpected<Error>(std::move(record).error());
+        co_return std::unexpected<Error>(std::move(record).error());
       so_far.last = one.id;
       verified_[partition] = so_far;
       CO_TRY_STATUS(co_await budget.rest());

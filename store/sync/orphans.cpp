@@ -135,7 +135,7 @@ Task<Status> Orphans::pass(Scope& scope) {
     if (!swept)
       log_debug("cannot clean up orphaned data in partition {}: {}", home,
                 to_string(swept.error()));
-    if (!swept && first) first = tl::unexpected<Error>(std::move(swept).error());
+    if (!swept && first) first = std::unexpected<Error>(std::move(swept).error());
     if (swept && *swept > 0)
       log_info("partition {}: cleaned up {}", home, human_count(*swept, "failed upload"));
     co_await runtime_.loop.yield();
@@ -390,7 +390,7 @@ Task<Result<size_t>> Orphans::judge(PartitionId home, Suspects suspects) {
     while (reply.is(ErrorCode::kConflict) && !scope_.stop_requested())
       reply = co_await ask(others[next], question);
     if (!reply) {  // it stays refused until all can be asked
-      asked = tl::unexpected<Error>(std::move(reply).error());
+      asked = std::unexpected<Error>(std::move(reply).error());
       left.clear();
       break;
     }

@@ -23,7 +23,7 @@ Result<OwnRows::Page> OwnRows::page(PartitionId partition, const std::string& be
     if (!attachments || walk.tombstone() || is_fence(walk.place())) continue;
     // It goes on after an error, so that Kv::read hears of all cold rows at once.
     const Result<bool> lacks = lacks_attachments(partition, walk.place(), walk.value(), limit);
-    if (!lacks && looked_up) looked_up = tl::unexpected(lacks.error());
+    if (!lacks && looked_up) looked_up = std::unexpected(lacks.error());
     if (lacks.value_or(false)) page.incomplete.emplace_back(walk.place());
   }
   TRY_STATUS(std::move(looked_up));

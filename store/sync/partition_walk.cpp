@@ -104,7 +104,7 @@ bool PartitionWalk::read_row() {
   if (order_[table_] == TableId::kFences) {
     auto generation = fence_generation(it_->value());
     if (!generation) {
-      status_ = tl::unexpected<Error>(generation.error());
+      status_ = std::unexpected<Error>(generation.error());
       return false;
     }
     rank_ = fence_rank(*generation);
@@ -113,7 +113,7 @@ bool PartitionWalk::read_row() {
   }
   auto view = view_entry(it_->value());
   if (!view) {
-    status_ = tl::unexpected<Error>(view.error());
+    status_ = std::unexpected<Error>(view.error());
     return false;
   }
   rank_ = view->rank, committed_ = view->committed, tombstone_ = view->tombstone;
@@ -126,7 +126,7 @@ bool PartitionWalk::passed() {
   const StreamName stream = stream_of(partition_, std::string_view(place_).substr(1));
   if (stream_ != stream) {
     auto floor = committed_floor(kv_, stream);
-    if (!floor) status_ = tl::unexpected<Error>(floor.error());
+    if (!floor) status_ = std::unexpected<Error>(floor.error());
     if (!floor) return true;
     stream_ = stream, stream_floor_ = *floor;
   }

@@ -395,7 +395,7 @@ Task<Status> Resync::work_on_rows(PartitionId partition, Pass& pass) {
   // A replica whose log is gone may have lost or regained blocks, too.
   if (report && report->peers_by_log < report->peers_done && changed_blocks)
     changed_blocks->forget(partition);
-  if (report.is(ErrorCode::kTimeout)) co_return tl::unexpected<Error>(report.error());
+  if (report.is(ErrorCode::kTimeout)) co_return std::unexpected<Error>(report.error());
   const auto at = states_.find(partition);
   if (at == states_.end())
     co_return fail(ErrorCode::kStale, "this node is no longer a replica of the partition");

@@ -66,7 +66,7 @@ Task<Result<RowSyncReport>> RowCatchUp::catch_up(PartitionId partition, TimePoin
       co_return fail(ErrorCode::kStale, "the layout has changed; the comparison must be repeated");
     if (done.is(ErrorCode::kNoSpace) || done.is(ErrorCode::kCorrupt) || done.is(ErrorCode::kIo)) {
       session.reset();
-      co_return tl::unexpected<Error>(done.error());
+      co_return std::unexpected<Error>(done.error());
     }
     if (done) {
       ++walk.steps, walk.failures = 0;
@@ -176,7 +176,7 @@ Task<Result<size_t>> RowCatchUp::bring(PartitionId partition, std::vector<Commit
     if (!peers_.current(session.at))
       co_return fail(ErrorCode::kStale, "the layout has changed; the comparison must be repeated");
     if (pulled.is(ErrorCode::kNoSpace) || pulled.is(ErrorCode::kCorrupt))
-      co_return tl::unexpected<Error>(pulled.error());
+      co_return std::unexpected<Error>(pulled.error());
   }
   if (!session.unsettled.empty()) co_await settle_rows(session);
   size_t left = 0;
@@ -384,7 +384,7 @@ Task<Status> RowCatchUp::complete_attachments(Session& session, PulledRow& row) 
     auto value = co_await registers_.read_attachment(session.partition, name.owner, name.suffix,
                                                      peers_.step(session.deadline));
     if (value.is(ErrorCode::kNotFound)) continue;
-    if (!value) co_return tl::unexpected<Error>(value.error());
+    if (!value) co_return std::unexpected<Error>(value.error());
     row.attachments.push_back({name.owner, name.suffix, Blob::own(std::move(*value))});
   }
   co_return Status();

@@ -332,7 +332,7 @@ Task<bool> Scrub::tidy(PartitionId home) {
   Status done;
   if (replicas_of(topology_, home).self_in) {
     auto report = co_await repair_.catch_up(home, deadline);
-    if (!report) done = tl::unexpected<Error>(std::move(report).error());
+    if (!report) done = std::unexpected<Error>(std::move(report).error());
   } else if (!topology_.layout()->joint()) {
     done = co_await repair_.purge(home, deadline);
   }

@@ -59,7 +59,7 @@ Task<Result<ScrubReader::Step>> ScrubReader::verify(std::span<const PlacedBlock>
       co_await segments_.reader().read_neighbours(neighbours);
   for (size_t i = 0; i < records.size(); ++i) {
     if (records[i].is(ErrorCode::kOverloaded) && i == 0)
-      co_return tl::unexpected<Error>(records[i].error());
+      co_return std::unexpected<Error>(records[i].error());
     if (records[i].is(ErrorCode::kOverloaded)) break;
     range_ = {end_, neighbours[i].position()};
     order_.drop(1);

@@ -105,7 +105,7 @@ Task<Status> Settler::settle_range(Session& session, SettleReport& report, std::
     if (!peers_.current(session.at))
       co_return fail(ErrorCode::kStale,
                      "the layout has changed; pending writes must be resolved again");
-    if (!own) co_return tl::unexpected<Error>(own.error());
+    if (!own) co_return std::unexpected<Error>(own.error());
     lists.push_back({peers_.self(), std::move(*own)});
     std::vector<NodeId> answered;
     for (const SyncPeers::Answer& one : lists) answered.push_back(one.node);

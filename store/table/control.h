@@ -23,7 +23,7 @@ struct ControlWrite {
 };
 
 // The error for a row that differs from the one that the caller has read.
-inline tl::unexpected<Error> concurrent_change() {
+inline std::unexpected<Error> concurrent_change() {
   return fail(ErrorCode::kConflict, "the record was modified by a concurrent request; try again");
 }
 

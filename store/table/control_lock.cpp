@@ -12,7 +12,7 @@ constexpr size_t kNodeClaimsMax = 256;  // further requests wait
 constexpr Duration kClaimPause = std::chrono::milliseconds(20);
 constexpr Duration kWithdrawTimeout = std::chrono::seconds(1);  // missed pushes are repeated
 
-tl::unexpected<Error> lock_is_busy() {
+std::unexpected<Error> lock_is_busy() {
   return fail(ErrorCode::kOverloaded, "another change is in progress; try again in 30 seconds");
 }
 

@@ -86,12 +86,12 @@ void set_rank(rows::ControlRow& row, const HlcStamp& rank) {
   row.set_node(std::string(rank.node.view()));
 }
 
-tl::unexpected<Error> tables_are_full() {
+std::unexpected<Error> tables_are_full() {
   return fail(ErrorCode::kTooLarge,
               "the cluster has reached its limit of users, keys and policies; delete unused ones");
 }
 
-tl::unexpected<Error> peer_tables_are_too_large() {
+std::unexpected<Error> peer_tables_are_too_large() {
   return fail(ErrorCode::kTooLarge, "the other node's control tables are too large");
 }
 

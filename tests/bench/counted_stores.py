@@ -126,7 +126,7 @@ class Node:
         """Takes the files that it has mapped or open out of the page cache."""
         self.disk.sync()
         pid, files = self.process.pid, set()
-        handle = os.pidfd_open(pid)
+        handle = LIBC.pidfd_open(pid, 0)  # not every build of Python has this call
         for line in read("proc", pid, "maps").splitlines():
             if self.disk.path in line and "lock" not in line:
                 begin, end = (int(word, 16) for word in line.split()[0].split("-"))

@@ -80,6 +80,7 @@ void read_all(Kv& kv, Source& source, Clock& clock, const std::string& state) {
   }
   scans.print("scan of 1000 rows, " + state, kScans);
   if (found != kGets) fmt::print("{} of {} keys found\n", found, kGets);
+  if (bytes == 0) fmt::print("the scans found no rows\n");
 }
 
 Task<void> bench(UvLoop& loop, Runtime runtime, KvOptions options, Source& source) {

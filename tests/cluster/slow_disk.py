@@ -61,7 +61,7 @@ class SlowDisk:
     def evict(self, pid):
         """Takes its files out of memory, also those that the process has mapped."""
         run("sync", "-f", self.path)
-        process = os.pidfd_open(pid)
+        process = LIBC.pidfd_open(pid, 0)  # not every build of Python has this call
         for line in pathlib.Path(f"/proc/{pid}/maps").read_text().splitlines():
             if line.endswith("/meta.mdb"):
                 begin, end = (int(word, 16) for word in line.split()[0].split("-"))

@@ -9,8 +9,7 @@ unset PYTHONDONTWRITEBYTECODE
 python_tools() { # [suite with a requirements.txt]
   local wanted=tests/${1:-s3}/requirements.txt ready=$venv/ready${1:+-$1}
   if [[ ! -x $venv/bin/python || ! -f $ready || $wanted -nt $ready ]]; then
-    # Debian's Python is built with profile-guided optimization; that of pyenv, for example, is not.
-    if ! { [[ -x $venv/bin/pip ]] || /usr/bin/python3 -m venv "$venv"; } ||
+    if ! { [[ -x $venv/bin/pip ]] || python3 -m venv "$venv"; } ||
       ! "$venv/bin/pip" install --quiet --disable-pip-version-check --no-compile -r "$wanted"; then
       fail "the Python packages of $wanted could not be installed"
       return 1

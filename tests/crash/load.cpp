@@ -131,7 +131,7 @@ Task<void> writer(Load& load, size_t number) {
       done = co_await load.store.kv().fold();
     } else if (dice <= 2) {
       auto compacted = co_await load.store.segments().compact_one();
-      if (!compacted) done = tl::unexpected<Error>(compacted.error());
+      if (!compacted) done = std::unexpected<Error>(compacted.error());
     } else {
       std::string name = name_of(number, rng.below(load.names));
       size_t blocks = dice < 12 ? 0 : 1 + rng.below(2);

@@ -20,7 +20,7 @@ Status LocalStore::open() {
   };
   // As a node does: no crash may look like damage.
   auto sound = check_lmdb_file(root_ + "/meta/meta.mdb");
-  if (!sound && !sound.is(ErrorCode::kNotFound)) return tl::unexpected<Error>(sound.error());
+  if (!sound && !sound.is(ErrorCode::kNotFound)) return std::unexpected<Error>(sound.error());
   LmdbOptions lmdb_options;
   lmdb_options.map_bytes = 64 * kMiB;
   TRY(lmdb_, Lmdb::open(root_ + "/meta/meta.mdb", lmdb_options, pool_));

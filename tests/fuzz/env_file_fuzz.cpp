@@ -9,7 +9,7 @@
 namespace covey {
 
 // Avoids compiling the admin client for this one function.
-tl::unexpected<Error> usage_error(std::string what) {
+std::unexpected<Error> usage_error(std::string what) {
   return fail(ErrorCode::kInvalid, std::move(what));
 }
 

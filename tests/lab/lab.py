@@ -85,7 +85,7 @@ class Lab:
         return process
 
     def connect(self):
-        shared = os.memfd_create("lines")
+        shared = ctypes.CDLL(None).memfd_create(b"lines", 1)  # MFD_CLOEXEC; not every build of Python has this call
         size = ctypes.sizeof(Line) * (self.outside + 1)
         os.ftruncate(shared, size)
         self.lines = (Line * (self.outside + 1)).from_buffer(mmap.mmap(shared, size))

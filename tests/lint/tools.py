@@ -17,7 +17,7 @@ from common import exempt, tree
 VENV = os.path.join(tree.TREE, "build", "lint", "venv")
 REQUIREMENTS = os.path.join(tree.TREE, "tests", "lint", "requirements.txt")
 CACHE = os.path.join(tree.TREE, "build", "lint")
-BIOME_VERSION = "2.6.11"
+BIOME_VERSION = "2.6.13"
 BIOME_DIR = os.path.join(CACHE, f"biome-{BIOME_VERSION}")
 # All print problems like a compiler does; Biome puts a sign before them.
 PROBLEM = re.compile(r"^(?:[!×] )?(?P<path>[^:\n]+):(?P<line>\d+):(?:\d+:)? *(?P<text>.*)$", re.MULTILINE)

@@ -59,7 +59,7 @@ def test_it_compiles_with_the_longer_tcp_info_of_glibc_2_43(tmp_path):
     header = Path("/usr/include/netinet/tcp.h").read_text()
     assert "tcpi_total_retrans;" in header
     (tmp_path / "netinet/tcp.h").write_text(header.replace("tcpi_total_retrans;", "tcpi_total_retrans; uint64_t later[18];"))
-    run("g++", "-std=c++20", "-fsyntax-only", "-isystem", tmp_path, "-I", TREE, TREE / "base/os/tcp_counters.cpp")
+    run("g++", "-std=c++23", "-fsyntax-only", "-isystem", tmp_path, "-I", TREE, TREE / "base/os/tcp_counters.cpp")
 
 
 def test_the_sources_of_copyleft_libraries_are_collected(bundle, tmp_path):

@@ -8,7 +8,7 @@
 namespace covey {
 namespace {
 
-tl::unexpected<Error> power_lost() {
+std::unexpected<Error> power_lost() {
   return fail(ErrorCode::kIo, "simulated disk: the machine lost power");
 }
 bool take(uint32_t& count) { return count > 0 && count--; }
@@ -87,7 +87,7 @@ Status SimDisk::write_inode(const std::string& path, SimInode& inode, uint64_t o
   return {};
 }
 
-static tl::unexpected<Error> no_descriptors() {
+static std::unexpected<Error> no_descriptors() {
   return fail(ErrorCode::kOverloaded, "too many open files");
 }
 

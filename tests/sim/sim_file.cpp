@@ -5,7 +5,7 @@
 namespace covey {
 namespace {
 
-tl::unexpected<Error> dead() {
+std::unexpected<Error> dead() {
   return fail(ErrorCode::kIo, "simulated disk: the machine lost power");
 }
 

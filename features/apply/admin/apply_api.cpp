@@ -143,7 +143,7 @@ Task<Result<api::FileSteps>> apply_request(PartsRef parts, api::ClusterFile requ
   api::FileSteps taken;
   for (int pass = 0; pass < kApplyPassesMax; ++pass) {
     const Result<bool> same = co_await apply_once(parts, file, until, taken);
-    if (!same && taken.steps.empty() && taken.left == 0) co_return tl::unexpected(same.error());
+    if (!same && taken.steps.empty() && taken.left == 0) co_return std::unexpected(same.error());
     if (!same) taken.failure = same.error().message;
     if (!same || *same || taken.left > 0) co_return taken;
   }

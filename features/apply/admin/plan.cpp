@@ -195,12 +195,12 @@ class Planner {
     for (const FileField& section : file_sections())
       for (const auto& item : cluster_.at(section.name).items()) {
         if (going.contains({section.name, item.key()})) continue;
-        visit_references(
-            entry_fields(section), item.value(),
-            [&](std::string_view kind, const std::string& name) {
-              if (going.erase({kind, name}) > 0)
-                note_kept({kind, name}, entry_title(section.name, item.key()) + " depends on it");
-            });
+        visit_references(entry_fields(section), item.value(),
+                         [&](std::string_view kind, const std::string& name) {
+                           if (going.erase({kind, name}) > 0)
+                             note_kept({kind, name},
+                                       entry_title(section.name, item.key()) + " depends on it");
+                         });
       }
     return going.size() < before;
   }

@@ -28,7 +28,7 @@ void print_lines(std::string_view lines) {
 
 // Mistakes begin with their file and line, as those of a compiler.
 Exit report_mistakes(Error error) {
-  if (error.code != ErrorCode::kInvalidArgument) return tl::unexpected(std::move(error));
+  if (error.code != ErrorCode::kInvalidArgument) return std::unexpected(std::move(error));
   print_lines(error.message);
   fmt::print(stderr, "covey: nothing was changed\n");
   return kExitUsage;

@@ -295,7 +295,7 @@ class FileReader {
 
 }  // namespace
 
-tl::unexpected<Error> Mistakes::error() const {
+std::unexpected<Error> Mistakes::error() const {
   std::vector<std::string> lines;
   for (const auto& [line, what] : all_)
     if (lines.size() < kMistakesShownMax)

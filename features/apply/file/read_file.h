@@ -17,7 +17,7 @@ class Mistakes {
   void add(uint32_t line, std::string what) { all_.emplace(line, std::move(what)); }
   bool empty() const { return all_.empty(); }
   // kInvalidArgument, with a line "FILE:LINE: what" for each of the first mistakes.
-  tl::unexpected<Error> error() const;
+  std::unexpected<Error> error() const;
 
  private:
   std::string file_;

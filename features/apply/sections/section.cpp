@@ -7,7 +7,7 @@ std::string short_policy_name(const Doc& cluster, const std::string& name) {
   return cluster.at("policy").contains(last) ? name : last;
 }
 
-tl::unexpected<Error> in_file_terms(Error error) {
+std::unexpected<Error> in_file_terms(Error error) {
   std::string& text = error.message;
   std::string first;
   for (size_t at = 0; (at = text.find("--", at)) != std::string::npos;) {

@@ -58,12 +58,12 @@ struct Section {
 extern const Section kPolicySection, kGroupSection, kUserSection, kKeySection, kClassSection,
     kTargetSection, kBucketSection, kLinkSection, kSsoSection;
 
-inline tl::unexpected<Error> wrong_field(std::string_view field, std::string why) {
+inline std::unexpected<Error> wrong_field(std::string_view field, std::string why) {
   return fail(ErrorCode::kInvalid, std::move(why), std::string(field));
 }
 // The same for a check that speaks of the options of a command: "--max-length" becomes a field.
-tl::unexpected<Error> in_file_terms(Error error);
-inline tl::unexpected<Error> deleted_meanwhile(const std::string& what = "it") {
+std::unexpected<Error> in_file_terms(Error error);
+inline std::unexpected<Error> deleted_meanwhile(const std::string& what = "it") {
   return fail(ErrorCode::kNotFound, what + " was deleted by a concurrent request");
 }
 // As policy_label() will give it. `cluster`: as for Section::check.

@@ -8,9 +8,9 @@
 namespace covey {
 namespace {
 
-tl::unexpected<Error> unreadable_archive(const Error& error) {
+std::unexpected<Error> unreadable_archive(const Error& error) {
   if (error.code == ErrorCode::kIo || is(error, S3Code::kEntityTooLarge))
-    return tl::unexpected(error);
+    return std::unexpected(error);
   return s3_error(
       error.code == ErrorCode::kIncompleteBody ? S3Code::kIncompleteBody : S3Code::kBadRequest,
       "The archive cannot be read: " + error.message + ".");
@@ -18,7 +18,7 @@ tl::unexpected<Error> unreadable_archive(const Error& error) {
 
 }  // namespace
 
-tl::unexpected<Error> archive_too_large() {
+std::unexpected<Error> archive_too_large() {
   return s3_error(S3Code::kEntityTooLarge,
                   "An archive cannot exceed 200,000 entries or 5 GiB, compressed or uncompressed. "
                   "Split it into smaller archives.");

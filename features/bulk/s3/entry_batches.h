@@ -15,7 +15,7 @@ inline constexpr uint64_t kArchiveBytesMax = kPutBytesMax;  // as sent, and unpa
 inline constexpr uint64_t kArchiveEntriesMax = 200'000;
 inline constexpr size_t kEntryBatchBytes = 512 * kKiB;
 
-tl::unexpected<Error> archive_too_large();
+std::unexpected<Error> archive_too_large();
 
 struct LoadedEntry : TarEntry {
   // Then it is the last of its batch, and its content is still in the archive.

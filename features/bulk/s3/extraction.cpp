@@ -136,7 +136,7 @@ Task<void> Extraction::store(EntryBatches& batches, LoadedEntry entry, PutReques
 
 // The logs get the cause, which the client's message omits.
 void Extraction::fail_entry(const std::string& key, const Error& error) {
-  if (status_) status_ = tl::unexpected(error), failed_key_ = key;
+  if (status_) status_ = std::unexpected(error), failed_key_ = key;
   tell_deed(call_, {.bucket = call_.bucket,
                     .key = key.substr(0, kObjectKeyBytesMax),
                     .extracted = true,

@@ -12,7 +12,7 @@ namespace covey {
 // Returns the next piece, which is valid until the next call. Empty at the end.
 using ByteStream = std::function<Result<std::string_view>()>;
 
-inline tl::unexpected<Error> truncated_archive() {
+inline std::unexpected<Error> truncated_archive() {
   return fail(ErrorCode::kIncompleteBody, "unexpected end of archive");
 }
 

@@ -62,7 +62,7 @@ struct S2Chunks {
     const auto damaged = fail(ErrorCode::kInvalid, "invalid Snappy or S2 data");
     while (true) {
       const Status began = fill(4);
-      if (!began && !began.is(ErrorCode::kIncompleteBody)) return tl::unexpected(began.error());
+      if (!began && !began.is(ErrorCode::kIncompleteBody)) return std::unexpected(began.error());
       if (chunk.find_first_not_of('\0') == std::string::npos) {  // no chunk has this header
         TRY_STATUS(read_padding(chunk.append(std::exchange(in, {})), source));
         return std::string_view();

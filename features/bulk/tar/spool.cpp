@@ -24,7 +24,7 @@ auto spool_nonce(uint64_t offset) {
   return std::bit_cast<std::array<unsigned char, crypto_aead_chacha20poly1305_NPUBBYTES>>(offset);
 }
 
-tl::unexpected<Error> spool_error(int number) {
+std::unexpected<Error> spool_error(int number) {
   return fail(number == ENOSPC || number == EDQUOT ? ErrorCode::kNoSpace : ErrorCode::kIo,
               std::string("temporary file in meta_dir: ") + std::strerror(number));
 }
@@ -46,7 +46,7 @@ Status ArchiveSpool::open(const std::string& folder, uint64_t expected_bytes) {
 
 Status ArchiveSpool::check_space(uint64_t more_bytes) const {
   if (size_ + more_bytes <= kSmallSpoolBytes) return {};
-  struct statvfs disk {};
+  struct statvfs disk{};
   if (::fstatvfs(fd_, &disk) != 0) return spool_error(errno);
   if (uint64_t{disk.f_bavail} * disk.f_frsize >= more_bytes + kSpoolLeavesFree) return {};
   return fail(ErrorCode::kNoSpace, "less than 1 GiB would remain free in this node's meta_dir");

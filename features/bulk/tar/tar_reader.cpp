@@ -94,8 +94,8 @@ Result<std::string_view> TarReader::supply() {
   return piece;
 }
 
-tl::unexpected<Error> TarReader::error() const {
-  if (!supply_status_) return tl::unexpected(supply_status_.error());
+std::unexpected<Error> TarReader::error() const {
+  if (!supply_status_) return std::unexpected(supply_status_.error());
   if (source_ended_) return truncated_archive();
   return fail(ErrorCode::kInvalid, opened_ ? "invalid tar header" : "not a tar archive");
 }
@@ -112,7 +112,7 @@ Result<std::optional<TarEntry>> TarReader::next() {
   auto on_read = [](archive*, void* self, const void** data) -> la_ssize_t {
     auto& reader = *static_cast<TarReader*>(self);
     const Result<std::string_view> piece = reader.supply();
-    if (!piece) return reader.supply_status_ = tl::unexpected(piece.error()), ARCHIVE_FATAL;
+    if (!piece) return reader.supply_status_ = std::unexpected(piece.error()), ARCHIVE_FATAL;
     *data = piece->data();
     return static_cast<la_ssize_t>(piece->size());
   };

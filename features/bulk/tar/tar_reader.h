@@ -45,7 +45,7 @@ class TarReader {
   Result<std::string_view> supply();
   std::string_view supplied_since(uint64_t start) const;
   Status check_end(uint64_t start);
-  tl::unexpected<Error> error() const;
+  std::unexpected<Error> error() const;
 
   ByteStream source_;
   const bool needs_end_marker_;

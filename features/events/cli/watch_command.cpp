@@ -117,7 +117,7 @@ Exit run_watch(const Cli& cli, const WatchOptions& options) {
   request.from = first.position, request.wait = true;
 
   // A write to a slow reader goes on. The wait for the node ends, since its socket has a timeout.
-  struct sigaction ending {};
+  struct sigaction ending{};
   ending.sa_handler = [](int) { watch_ends = 1; };
   ending.sa_flags = static_cast<int>(SA_RESTART | SA_RESETHAND);
   for (const int number : {SIGINT, SIGTERM}) ::sigaction(number, &ending, nullptr);

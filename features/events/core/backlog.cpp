@@ -353,7 +353,7 @@ Task<Result<uint64_t>> Backlog::drop_oldest(StreamName name, uint64_t bytes) {
   auto done = co_await registers_.mutate(name.key(), std::move(mutation),
                                          runtime_.clock.after(kStepTimeout));
   if (done.is(ErrorCode::kPreconditionFailed)) co_return freed;
-  if (!done) co_return tl::unexpected<Error>(std::move(done).error());
+  if (!done) co_return std::unexpected<Error>(std::move(done).error());
   for (const rows::Subscriber& one : named.subscribers())
     if (one.dropped() > 0 && is_link(one.name()))
       log_warn("link {} will rescan all versions in bucket {} because event_backlog ({}) is full",

@@ -113,7 +113,7 @@ Task<Status> StreamSaver::write_waiting(std::string name, Outbox::Row row, bool 
   auto done = co_await registers_.streams().write(std::move(key), std::move(mutation), soon());
   // A later event of the thing waits: that is as good.
   if (!done && !done.is(ErrorCode::kPreconditionFailed))
-    co_return tl::unexpected<Error>(std::move(done).error());
+    co_return std::unexpected<Error>(std::move(done).error());
   if (!remove) state_.subscriptions().at(name).outbox.stored(row.id);
   co_return Status();
 }

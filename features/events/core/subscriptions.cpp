@@ -90,7 +90,7 @@ Task<Status> Subscriptions::follow_in(StreamName stream, rows::EventStreamRow wa
     if (done || done.is(ErrorCode::kPreconditionFailed)) co_return Status();
     const bool again = done.is(ErrorCode::kConflict) || done.is(ErrorCode::kUnknownOutcome);
     if (!again || tries == kFollowTriesMax)
-      co_return tl::unexpected<Error>(std::move(done).error());
+      co_return std::unexpected<Error>(std::move(done).error());
   }
 }
 

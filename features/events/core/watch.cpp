@@ -159,7 +159,7 @@ Task<Result<std::vector<WatchedEvent>>> next_watched(EventCalls& calls,
                                                      TimePoint until) {
   for (Watched& one : watched) {
     auto now = co_await subscriptions.keep_watched(one.bucket, clock.after(kStepTimeout));
-    if (now.is(ErrorCode::kNoSuchBucket)) co_return tl::unexpected<Error>(std::move(now).error());
+    if (now.is(ErrorCode::kNoSuchBucket)) co_return std::unexpected<Error>(std::move(now).error());
     if (now) one.bucket = std::move(*now);  // else the next call tries again
   }
   std::vector<WatchedEvent> events;

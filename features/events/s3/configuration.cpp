@@ -29,7 +29,7 @@ struct RuleDestination {
 };
 
 // `why` is for S3 clients, so it never has a target's address.
-tl::unexpected<Error> bad_destination(Call& call, const std::string& arn, const std::string& why) {
+std::unexpected<Error> bad_destination(Call& call, const std::string& arn, const std::string& why) {
   call.error_elements = {{"ArgumentName1", arn}, {"ArgumentValue1", why}};
   return s3_error(
       S3Code::kInvalidArgument,

@@ -26,7 +26,7 @@ struct ListenQuery {
   std::optional<WatchPosition> from;
 };
 
-tl::unexpected<Error> bad_position(Call& call, std::string_view why) {
+std::unexpected<Error> bad_position(Call& call, std::string_view why) {
   return call.bad_argument(
       fmt::format("The position {}. Listen without a position, and list the bucket to catch up.",
                   why),
@@ -145,7 +145,7 @@ Task<Status> Listener::check_rights() {
     const BucketRef before = watched_[at].bucket;
     auto now =
         co_await call_.store().buckets().find(before->name, call_.soon(), Freshness::kCached);
-    if (!now && !now.is(ErrorCode::kNoSuchBucket)) co_return tl::unexpected<Error>(now.error());
+    if (!now && !now.is(ErrorCode::kNoSuchBucket)) co_return std::unexpected<Error>(now.error());
     const Status allowed =
         now && (*now)->id == before->id ? may_hear(**now) : s3_error(S3Code::kNoSuchBucket);
     if (allowed) continue;
@@ -162,7 +162,7 @@ Task<void> Listener::watch_one(BucketRef bucket, Status& failure) {
   if (one)
     watched_.push_back(std::move(*one));
   else if (!one.is(ErrorCode::kNoSuchBucket))
-    failure = tl::unexpected<Error>(std::move(one).error());
+    failure = std::unexpected<Error>(std::move(one).error());
 }
 
 // Adds the buckets that the sender may listen to, and does not yet.

@@ -20,8 +20,7 @@ void make_showable(std::string& said, const std::string& password) {
     for (size_t at = 0; (at = said.find(password, at)) != said.npos; at += kHidden.size())
       said.replace(at, password.size(), kHidden);
   if (said.size() > kSaidBytesMax) said.resize(kSaidBytesMax);
-  std::ranges::replace_if(
-      said, [](unsigned char c) { return c < ' ' || c > '~'; }, '?');
+  std::ranges::replace_if(said, [](unsigned char c) { return c < ' ' || c > '~'; }, '?');
 }
 
 bool is_test_event(const rows::Event& event) {
@@ -100,7 +99,7 @@ void Courier::exchange(std::span<TargetMessage> messages, const std::atomic<bool
 }
 
 Status Courier::try_once(std::span<TargetMessage> messages, const std::atomic<bool>& stop) {
-  if (!address_) return tl::unexpected(address_.error());
+  if (!address_) return std::unexpected(address_.error());
   if (!connection_ && !stop) {
     const SendDeadline deadline(target_.timeout_ms());
     TRY(connection_, find_kind(target_.kind())->dial({target_, *address_, trust_}, deadline));

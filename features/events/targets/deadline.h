@@ -18,7 +18,7 @@ class SendDeadline {
   int left_ms() const { return int(std::max<int64_t>(0, span_ms_ - spent_us() / 1000)); }
   bool passed() const { return left_ms() == 0; }
   // "no answer within 10 s", as kTimeout.
-  tl::unexpected<Error> missed(const std::string& what) const {
+  std::unexpected<Error> missed(const std::string& what) const {
     return fail(ErrorCode::kTimeout, what + " within " + human_span(span_ms_));
   }
 

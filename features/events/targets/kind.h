@@ -36,7 +36,7 @@ bool takes_option(const TargetKind& kind, std::string_view option);
 std::string kind_options(std::string_view taking = {});
 
 // For TargetKind::complete. Errors: kInvalid.
-tl::unexpected<Error> wrong_option(std::string text);
+std::unexpected<Error> wrong_option(std::string text);
 Status require_topic(const rows::TargetRow& target, std::string_view meaning);
 Status require_user_for_password(const rows::TargetRow& target);
 Status require_user_and_password_together(const rows::TargetRow& target);

@@ -189,7 +189,7 @@ class NatsConnection final : public TargetConnection {
         return fail(
             ErrorCode::kNotFound,
             fmt::format("no JetStream stream matches the subject {}; create one", subject_));
-      if (status != NATS_TIMEOUT) return tl::unexpected(check(status).error());
+      if (status != NATS_TIMEOUT) return std::unexpected(check(status).error());
       const char* text = nullptr;
       if (nats_.natsConnection_GetLastError(connection_, &text) == NATS_NOT_PERMITTED)
         return fail(ErrorCode::kDenied,

@@ -13,7 +13,7 @@ namespace {
 constexpr size_t kAddressBytesMax = 2048;
 constexpr size_t kServersMax = 16;
 
-tl::unexpected<Error> wrong_address(const TargetKind& kind, std::string_view why) {
+std::unexpected<Error> wrong_address(const TargetKind& kind, std::string_view why) {
   return fail(ErrorCode::kInvalid,
               fmt::format("{}: {}. Example: {}", kind.option, why, kind.address.example));
 }

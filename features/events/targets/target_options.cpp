@@ -80,7 +80,7 @@ Status complete_numbers(TargetOptions& target) {
 
 }  // namespace
 
-tl::unexpected<Error> wrong_option(std::string text) {
+std::unexpected<Error> wrong_option(std::string text) {
   return fail(ErrorCode::kInvalid, std::move(text));
 }
 

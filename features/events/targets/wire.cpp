@@ -16,11 +16,11 @@
 namespace covey {
 namespace {
 
-tl::unexpected<Error> socket_failure(int number) {
+std::unexpected<Error> socket_failure(int number) {
   return fail(ErrorCode::kUnavailable, std::generic_category().message(number));
 }
 
-tl::unexpected<Error> closed_by_server() {
+std::unexpected<Error> closed_by_server() {
   return fail(ErrorCode::kUnavailable, "the server closed the connection");
 }
 

@@ -140,14 +140,14 @@ Task<Result<api::RawJson>> FindApi::find(api::FindRequest request) {
     co_return fail(ErrorCode::kInvalid, "output must be keys, objects or sums");
   CO_TRY(FindFilter filter, FindFilter::of(request));
   const Result<BucketRef> bucket = co_await core_.buckets.find(request.bucket, core_.soon());
-  if (!bucket) co_return tl::unexpected(of_bucket(request.bucket, bucket.error()));
+  if (!bucket) co_return std::unexpected(of_bucket(request.bucket, bucket.error()));
   if ((*bucket)->import.closed) co_return closed_for_import(**bucket);
   Matches matches(request, std::move(filter));
   const auto scan = request.versions ? &FindApi::scan_versions : &FindApi::scan_objects;
   const TimePoint until = core_.clock.after(kFindStep);
   do {
     const Status scanned = co_await (this->*scan)(*bucket, request.prefix, matches);
-    if (!scanned) co_return tl::unexpected(of_bucket(request.bucket, scanned.error()));
+    if (!scanned) co_return std::unexpected(of_bucket(request.bucket, scanned.error()));
     co_await loop_.yield();
   } while (!matches.page.next_key.empty() && !matches.is_full() && core_.clock.now() < until);
   co_return matches.reply();

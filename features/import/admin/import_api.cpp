@@ -37,7 +37,7 @@ ImportApi::ImportApi(AdminRegistry& admin, Sources sources) : sources_(std::move
 Task<Status> ImportApi::look(TimePoint deadline) {
   if (!sources_.imports.current()) co_return Status();
   Result<ImportStatus> now = co_await sources_.imports.status(deadline);
-  if (!now && !now.is(ErrorCode::kNotFound)) co_return tl::unexpected(now.error());
+  if (!now && !now.is(ErrorCode::kNotFound)) co_return std::unexpected(now.error());
   // Of two looks at once, the earlier one may end later.
   if (now && (now->state.id() != state_.id() || now->state.serial() >= state_.serial()))
     state_ = std::move(now->state);

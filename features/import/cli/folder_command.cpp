@@ -205,9 +205,7 @@ class FolderImport {
     ++report_.skipped, report_.lost += entry.lost ? 1 : 0;
     has_skipped_link_ |= entry.skipped == kSkippedLink;
     std::string path = terminal_text(entry.path);
-    if (!is_utf8(path))
-      std::ranges::replace_if(
-          path, [](unsigned char c) { return c > '~'; }, '?');
+    if (!is_utf8(path)) std::ranges::replace_if(path, [](unsigned char c) { return c > '~'; }, '?');
     line_.clear();
     fmt::print(stderr, "skipped {}: {}\n", path, terminal_text(entry.skipped));
     if (report_.some_skipped.size() < kFolderSkipsKept)

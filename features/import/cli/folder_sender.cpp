@@ -24,11 +24,11 @@ constexpr size_t kFolderLabelBytes = 61;  // those of links have at least 64
 constexpr uint32_t kLabelPart = 9999;
 constexpr const char* kMtimeHeader = "x-amz-meta-mtime";
 
-tl::unexpected<Error> unreadable_file(int error) {
+std::unexpected<Error> unreadable_file(int error) {
   return fail(ErrorCode::kCorrupt, fmt::format("cannot be read: {}", std::strerror(error)));
 }
 
-tl::unexpected<Error> file_changed() {
+std::unexpected<Error> file_changed() {
   return fail(ErrorCode::kStale, "the file changed while it was being sent");
 }
 
@@ -91,7 +91,7 @@ struct FolderSender::Source {
     // It may have become a pipe or a link since the walk saw it.
     fd = ::openat(::dirfd(entry.parent.get()), entry.name.c_str(),
                   O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY | entry.open_flags);
-    struct stat info {};
+    struct stat info{};
     if (fd < 0 || ::fstat(fd, &info) != 0) return unreadable_file(errno);
     if (!S_ISREG(info.st_mode)) return file_changed();
     size = static_cast<uint64_t>(info.st_size), mtime = mtime_text(info.st_mtim);
@@ -99,7 +99,7 @@ struct FolderSender::Source {
     return {};
   }
   Status check_unchanged() const {
-    struct stat info {};
+    struct stat info{};
     if (::fstat(fd, &info) != 0) return unreadable_file(errno);
     if (static_cast<uint64_t>(info.st_size) == size && mtime_text(info.st_mtim) == mtime) return {};
     return file_changed();
@@ -211,7 +211,7 @@ Task<Result<bool>> FolderSender::is_there(const Source& source) {
   const Result<S3Reply> head = co_await client->call(source.call("HEAD"));
   // The PUT meets the same refusal, and its answer says why.
   if (!head && refusal_of(head.error()).status / 100 == 4) co_return false;
-  if (!head) co_return tl::unexpected(head.error());
+  if (!head) co_return std::unexpected(head.error());
   co_return head->header("content-length") == std::to_string(source.size) &&
       head->header(kMtimeHeader) == source.mtime;
 }
@@ -266,7 +266,7 @@ Task<Status> FolderSender::begin_upload(const Source& source, Upload& upload, st
   if (labelled) co_return Status();
   // Without its label, a later run would take it for the upload of another program.
   co_await abort_there(*client, upload.there);
-  co_return tl::unexpected(labelled.error());
+  co_return std::unexpected(labelled.error());
 }
 
 Task<Status> FolderSender::send_parts(const Source& source, Upload& upload, Progress& progress) {
@@ -279,7 +279,7 @@ Task<Status> FolderSender::send_parts(const Source& source, Upload& upload, Prog
       call.query.emplace_back("partNumber", std::to_string(number));
       const Result<S3Reply> reply = co_await send_range(std::move(call), source, first, bytes);
       upload.failed |= !reply;
-      if (!reply) co_return tl::unexpected(reply.error());
+      if (!reply) co_return std::unexpected(reply.error());
       upload.parts[number] = {bytes, std::string(without_quotes(reply->header("etag")))};
     }
     progress.done_bytes += bytes;

@@ -35,7 +35,7 @@ Result<FolderWalk> FolderWalk::open(const std::string& folder, size_t key_bytes_
                                     const std::vector<std::string>& avoided, bool follows_links) {
   FolderWalk walk;
   walk.key_bytes_max_ = key_bytes_max, walk.follows_links_ = follows_links;
-  struct stat info {};
+  struct stat info{};
   for (const std::string& path : avoided)
     if (::stat(path.c_str(), &info) == 0) walk.avoided_.emplace_back(info.st_dev, info.st_ino);
   std::shared_ptr<DIR> top = open_folder(AT_FDCWD, folder.c_str(), 0);
@@ -71,7 +71,7 @@ std::optional<FolderEntry> FolderWalk::next() {
 
 bool FolderWalk::examine(FolderEntry& entry) {
   const int parent = ::dirfd(entry.parent.get());
-  struct stat info {};
+  struct stat info{};
   if (::fstatat(parent, entry.name.c_str(), &info, AT_SYMLINK_NOFOLLOW) != 0)
     return lose(entry, cannot_read());
   if (follows_links_ && S_ISLNK(info.st_mode)) {

@@ -52,7 +52,7 @@ Task<Result<std::vector<ListedVersion>>> BodyJob::next_page(Walk& walk) {
   walk.request.bucket = OpenBucket(next->second);
   auto page = co_await term_.store.list_versions(walk.request, term_.soon());
   if (page.is(ErrorCode::kNoSuchBucket)) page = ListVersionsResult();
-  if (!page) co_return tl::unexpected(page.error());
+  if (!page) co_return std::unexpected(page.error());
   for (ListedVersion& version : page->versions)
     if (version.far) far.push_back(std::move(version));
   walk.request.key_marker = page->next_key, walk.request.version_marker = page->next_version;
@@ -104,7 +104,7 @@ Task<void> BodyJob::run() {
     const Result<rows::ImportCount> found = co_await count();
     const Duration counting = term_.now() - began;
     Status done;
-    if (!found) done = tl::unexpected(found.error());
+    if (!found) done = std::unexpected(found.error());
     if (found) left_ = *found, added_before_ = added, counted_ = true;
     if (found) done = co_await pass();
     term_.ledger.note(ImportLedger::Part::kBodies, done);
@@ -165,8 +165,8 @@ Task<Status> BodyJob::bring(OpenBucket bucket, ListedVersion version) {
     // A store that is away fails all bodies alike, so that is no try of this one.
     const Result<OldKey> probe = co_await term_.old->look_up(bucket->name, false, key);
     Status away;
-    if (!probe && !probe.is(ErrorCode::kInvalid)) away = tl::unexpected(probe.error());
-    if (fetched.is(ErrorCode::kNoSpace)) away = tl::unexpected(fetched.error());
+    if (!probe && !probe.is(ErrorCode::kInvalid)) away = std::unexpected(probe.error());
+    if (fetched.is(ErrorCode::kNoSpace)) away = std::unexpected(fetched.error());
     term_.ledger.note(ImportLedger::Part::kBodies, away);
     if (away) ++tries;
     if (!fetched.is(ErrorCode::kStale)) {

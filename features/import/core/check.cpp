@@ -305,7 +305,7 @@ class PageCheck {
     OldName name{bucket_.here->name, suspect.key, "", suspect.witness->etag, suspect.witness->size};
     const Result<OldObject> read = co_await import_.old.describe(std::move(name), false);
     if (read.is(ErrorCode::kStale)) co_return Status();
-    if (!read && !read.is(ErrorCode::kInvalid)) co_return tl::unexpected(read.error());
+    if (!read && !read.is(ErrorCode::kInvalid)) co_return std::unexpected(read.error());
     suspect.found.push_back(
         {{},
          suspect.key,
@@ -343,15 +343,15 @@ class PageCheck {
     Result<GetResult> got = co_await import_.store.get(std::move(request), soon());
     if (got.is(ErrorCode::kNoSuchKey) || got.is(ErrorCode::kNoSuchVersion)) co_return "";
     if (got.is(ErrorCode::kCorrupt)) co_return differs;
-    if (!got) co_return tl::unexpected(got.error());
+    if (!got) co_return std::unexpected(got.error());
     if (got->refused || got->info.version != version.version) co_return "";
     const Result<std::string> ours = co_await read_all(std::move(got->body));
     if (ours.is(ErrorCode::kCorrupt)) co_return differs;
-    if (!ours) co_return tl::unexpected(ours.error());
+    if (!ours) co_return std::unexpected(ours.error());
     auto stream = co_await import_.old.open(std::move(name), first, length);
     if (stream.is(ErrorCode::kStale)) co_return "";
     if (stream.is(ErrorCode::kInvalid)) co_return refused_there(stream.error());
-    if (!stream) co_return tl::unexpected(stream.error());
+    if (!stream) co_return std::unexpected(stream.error());
     CO_TRY(const std::string theirs, co_await read_all(std::move(*stream)));
     co_return *ours == theirs ? "" : differs;
   }
@@ -398,7 +398,7 @@ class PageCheck {
       const OldName name = old_name(*bucket_.here, key, *now.version);
       const Result<OldObject> there = co_await import_.old.describe(name, false);
       if (there.is(ErrorCode::kStale)) co_return Status();
-      if (!there && !there.is(ErrorCode::kInvalid)) co_return tl::unexpected(there.error());
+      if (!there && !there.is(ErrorCode::kInvalid)) co_return std::unexpected(there.error());
       what = there ? "the metadata, tags or locks differ" : refused_there(there.error());
       if (!there) continue;
       // Clients may have changed its tags or locks here. The way back brings only some of that.
@@ -492,7 +492,7 @@ Task<Result<bool>> check_page(const CheckedImport& import, BucketRef here, Check
   // Not every store has both calls, and not every key may use both.
   if (at.page.empty() && (page.is(ErrorCode::kNotImplemented) || page.is(ErrorCode::kInvalid)))
     page = PairedPage();
-  if (!page) co_return tl::unexpected(page.error());
+  if (!page) co_return std::unexpected(page.error());
   CO_TRY_STATUS(co_await check.cross_check(std::move(page->pairs)));
   at.page = std::move(page->next);
   if (!at.page.empty()) co_return true;
@@ -530,7 +530,7 @@ Task<Result<ImportCheck>> check_import(const CheckedImport& import, std::string 
           {name, {}, {}, "the bucket is missing from the source store", Risk::kNone});
       co_return result;
     }
-    if (!settings) co_return tl::unexpected(settings.error());
+    if (!settings) co_return std::unexpected(settings.error());
     at.versions = settings->contains("versioning") || settings->contains("object-lock");
     at.stage = CheckCursor::kListing;
   }

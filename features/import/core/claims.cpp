@@ -84,7 +84,7 @@ Task<Status> BucketClaims::change(std::string name, Change change) {
       co_await term_.store.buckets().change_settings(name, std::move(guarded), term_.soon());
   if (!now && !now.is(ErrorCode::kNoSuchBucket)) {
     in_doubt_.insert(name);
-    co_return tl::unexpected(now.error());
+    co_return std::unexpected(now.error());
   }
   in_doubt_.erase(name);
   if (!now || (*now)->import.id.empty()) {
@@ -121,7 +121,7 @@ Task<Status> BucketClaims::follow_old_store() {
     // A store that is starting may list too few buckets.
     const Result<OldPage> page = co_await term_.old->list(name, false, "", kOldPageEntries);
     if (page) continue;
-    if (!page.is(ErrorCode::kNoSuchBucket)) co_return tl::unexpected(page.error());
+    if (!page.is(ErrorCode::kNoSuchBucket)) co_return std::unexpected(page.error());
     CO_TRY_STATUS(co_await remove(name));
   }
   term_.ledger.state.set_buckets(static_cast<uint32_t>(buckets_.size()));
@@ -132,7 +132,7 @@ Task<Status> BucketClaims::follow_bucket(OldBucket there) {
   const Result<OldSettings> settings = co_await term_.old->settings(there.name);
   if (settings.is(ErrorCode::kInvalid)) refused_[there.name] = settings.error().message;
   if (settings.is(ErrorCode::kInvalid) || settings.is(ErrorCode::kNoSuchBucket)) co_return Status();
-  if (!settings) co_return tl::unexpected(settings.error());
+  if (!settings) co_return std::unexpected(settings.error());
   const auto known = buckets_.find(there.name);
   SettingsMap wanted = known == buckets_.end() ? SettingsMap() : known->second->settings;
   take_settings(wanted, *settings);
@@ -155,7 +155,7 @@ Task<Status> BucketClaims::create(OldBucket there, SettingsMap settings) {
     co_return Status();
   }
   if (!made.is(ErrorCode::kBucketAlreadyExists) && !made.is(ErrorCode::kBucketAlreadyOwnedByYou))
-    co_return tl::unexpected(made.error());
+    co_return std::unexpected(made.error());
   // An earlier try may have made it.
   Change nothing = [](SettingsMap&) {};
   CO_TRY_STATUS(co_await change(there.name, std::move(nothing)));
@@ -187,7 +187,7 @@ Task<Status> BucketClaims::discard_versions(std::string name, bool far_only) {
     request.bucket = *bucket;
     auto page = co_await term_.store.list_versions(request, term_.soon());
     if (page.is(ErrorCode::kNoSuchBucket)) break;
-    if (!page) co_return tl::unexpected(page.error());
+    if (!page) co_return std::unexpected(page.error());
     std::erase_if(page->versions, [&](const ListedVersion& version) {
       if (far_only || version.far) return !version.far;
       // The way back may have replaced it in the old store.

@@ -49,7 +49,7 @@ Task<Status> ImportLedger::save() {
   replaced_ = replaced_ || written.is(ErrorCode::kPreconditionFailed);
   saved_ = written ? std::move(row) : std::string(), saved_at_ = runtime_.clock.now();
   turn_.release();
-  if (!written) co_return tl::unexpected(written.error());
+  if (!written) co_return std::unexpected(written.error());
   co_return Status();
 }
 

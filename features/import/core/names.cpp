@@ -65,7 +65,7 @@ Task<Status> NameCopier::pass_page() {
     unlisted_[bucket_] = page.error().message;
     page = PairedPage();
   }
-  if (!page) co_return tl::unexpected(page.error());
+  if (!page) co_return std::unexpected(page.error());
   listing_ += term_.now() - asked;
   co_await term_.pacer.rest(asked);
   rows::ImportCount seen = seen_;
@@ -144,7 +144,7 @@ Task<Status> NameCopier::confirm(const BucketPair& bucket, KeyPair& pair) {
     pair = std::move(*sure);
     uncounted_ += std::max(pair.there.versions.size(), counted) - counted;
   }
-  if (!sure.is(ErrorCode::kInvalid) && !sure) co_return tl::unexpected(sure.error());
+  if (!sure.is(ErrorCode::kInvalid) && !sure) co_return std::unexpected(sure.error());
   if (!sure) pair.there.refused = sure.error().message;
   co_return Status();
 }

@@ -111,7 +111,7 @@ class OldSettingsReader {
     const bool unset =
         refusal.status == 404 && (!reply.is(ErrorCode::kNoSuchBucket) || name == "quota");
     if (unknown || unset) co_return std::string();
-    co_return tl::unexpected<Error>(std::move(reply).error());
+    co_return std::unexpected<Error>(std::move(reply).error());
   }
 
   Task<Result<std::string>> get_setting(const std::string& name) {

@@ -44,7 +44,7 @@ Task<bool> MinioExpiries::ask_user(const MinioExport& minio, std::string user) {
 
 Task<Status> MinioExpiries::ask_account(std::string name, MinioExport::ServiceAccount account) {
   const Result<nlohmann::json> info = co_await ask("info-service-account", "accessKey", name);
-  if (info.is(ErrorCode::kCancelled)) co_return tl::unexpected(info.error());
+  if (info.is(ErrorCode::kCancelled)) co_return std::unexpected(info.error());
   if (!info || json_text(*info, "parentUser") != account.parent)
     co_return fail(
         ErrorCode::kInvalid,

@@ -10,7 +10,7 @@ namespace {
 
 using ExportFiles = std::map<std::string, std::string>;
 
-tl::unexpected<Error> unreadable_export(const std::string& why) {
+std::unexpected<Error> unreadable_export(const std::string& why) {
   return fail(ErrorCode::kInvalid,
               "cannot read MinIO's IAM export: " + why +
                   ". Check it with `mc admin cluster iam export`, or import with --no-users");

@@ -26,12 +26,7 @@ std::string derived_id(std::string_view from, std::string_view kind, std::string
 // A name that IAM takes, and that nobody else has.
 std::string other_name(std::string_view name, std::string_view id) {
   std::string other(name.substr(0, 48));
-  std::ranges::replace_if(
-      other,
-      [](char c) {
-        return !is_iam_name({&c, 1});
-      },
-      '_');
+  std::ranges::replace_if(other, [](char c) { return !is_iam_name({&c, 1}); }, '_');
   return other + "-minio-" + std::string(id.substr(0, 6));
 }
 

@@ -40,7 +40,7 @@ Task<Result<MinioExport>> fetch_minio_export(Runtime runtime, S3Client& client) 
     co_return fail(ErrorCode::kInvalid,
                    "this MinIO release cannot export its users because a policy uses NotAction. "
                    "Rewrite that policy with Action, or import with --no-users");
-  co_return tl::unexpected<Error>(std::move(reply).error());
+  co_return std::unexpected<Error>(std::move(reply).error());
 }
 
 Task<Result<UsersHere>> read_users_here(Runtime runtime, Accounts& accounts,
@@ -150,7 +150,7 @@ Task<Result<std::string>> MinioUsers::bring(MinioExpiries::Extent extent) {
     const Status done = co_await writer.write(plan.wanted);
     if (done) co_return plan.root;
     if (!done.is(ErrorCode::kConflict) || attempt == kUserPlansMax)
-      co_return tl::unexpected(done.error());
+      co_return std::unexpected(done.error());
   }
 }
 

@@ -10,7 +10,7 @@ constexpr std::string_view kZipEnd = "PK\5\6", kZipEntry = "PK\1\2", kZipFile = 
 constexpr size_t kZipEndBytes = 22, kZipEntryBytes = 46, kZipFileBytes = 30;
 constexpr size_t kZipStored = 0, kZipDeflated = 8;
 
-tl::unexpected<Error> damaged_zip() {
+std::unexpected<Error> damaged_zip() {
   return fail(ErrorCode::kInvalid, "the ZIP archive is damaged or incomplete");
 }
 

@@ -112,10 +112,10 @@ Task<Result<std::unique_ptr<OldChanges>>> listen_to_minio(S3Client& client,
   if (!reply && refusal_of(reply.error()).status != 0)
     reply = co_await ask_for_events(client, std::size(kChangingEvents) - 1);
   if (!reply) {
-    Error failure = old_failure(reply.error()).value();
+    Error failure = old_failure(reply.error()).error();
     if (failure.code == ErrorCode::kInvalid || is_unknown_there(reply.error()))
       failure.code = ErrorCode::kNotImplemented;
-    co_return tl::unexpected(std::move(failure));
+    co_return std::unexpected(std::move(failure));
   }
   // Another store answers with its buckets.
   if (reply->header("content-type").find("xml") != std::string_view::npos)

@@ -35,7 +35,7 @@ ErrorCode old_code(const Error& error) {
 
 }  // namespace
 
-tl::unexpected<Error> old_failure(const Error& error) {
+std::unexpected<Error> old_failure(const Error& error) {
   constexpr std::string_view kOtherSide = "the remote store";
   std::string message = error.message;
   if (const size_t at = message.find(kOtherSide); at != std::string::npos)

@@ -6,7 +6,7 @@
 namespace covey {
 
 // An error of S3Client as one of OldStore (store/objects/imported/old_store.h).
-tl::unexpected<Error> old_failure(const Error& error);
+std::unexpected<Error> old_failure(const Error& error);
 
 // Whether the store says that it does not have the operation.
 bool is_unknown_there(const Error& error);

@@ -22,7 +22,7 @@ constexpr size_t kFirstVersionsAsked = 16;
 constexpr std::string_view kKeptListing = "[minio_cache:v2,id:";
 constexpr std::string_view kNewListing = "[minio_cache:v2,return:]";
 
-tl::unexpected<Error> listing_is_stuck() {
+std::unexpected<Error> listing_is_stuck() {
   return fail(ErrorCode::kInvalid,
               "listing this bucket in the source store is making no progress. Exclude the bucket "
               "from the import and copy it with a tool such as rclone");
@@ -55,7 +55,7 @@ Task<Result<ListedPage>> OldListing::ask(Question question) {
     const bool may_ask_less = question.most >= 8;
     if (reply.is(ErrorCode::kTooLarge) && may_ask_less) continue;
     if (!reply && is_unknown_there(reply.error()))
-      co_return fail(ErrorCode::kNotImplemented, old_failure(reply.error()).value().message);
+      co_return fail(ErrorCode::kNotImplemented, old_failure(reply.error()).error().message);
     if (!reply) co_return old_failure(reply.error());
     seaweed_ = lower(reply->header("server")).starts_with("seaweedfs");
     Result<ListedPage> page = read_listed_page(reply->body, versions_, question.marker);

@@ -21,7 +21,7 @@ namespace {
 constexpr uint32_t kPartsAskedAtOnce = 8;
 constexpr size_t kTaggingBytesMax = 256 * kKiB;
 
-tl::unexpected<Error> changed_there() {
+std::unexpected<Error> changed_there() {
   return fail(ErrorCode::kStale, "the object has changed in the source store");
 }
 
@@ -119,12 +119,12 @@ Task<Result<S3Reply>> OldReads::send(Reading reading, bool if_match) {
   co_return first;
 }
 
-Task<tl::unexpected<Error>> OldReads::explain(Reading reading, Error error) {
+Task<std::unexpected<Error>> OldReads::explain(Reading reading, Error error) {
   // The answer to a HEAD has no words.
   if (reading.head && refusal_of(error).status != 0) {
     reading.head = false;
     const Result<S3Reply> again = co_await send(reading, false);
-    if (again) co_return fail(ErrorCode::kUnavailable, old_failure(error).value().message);
+    if (again) co_return fail(ErrorCode::kUnavailable, old_failure(error).error().message);
     error = again.error();
   }
   const S3Refusal refusal = refusal_of(error);
@@ -133,14 +133,14 @@ Task<tl::unexpected<Error>> OldReads::explain(Reading reading, Error error) {
     co_return fail(ErrorCode::kInvalid,
                    "the object is encrypted with a customer-provided key (SSE-C); copy it with a "
                    "client that has the key");
-  Error failure = old_failure(error).value();
+  Error failure = old_failure(error).error();
   // One damaged object must not look like a store that is down, or the import would wait for ever.
   if (refusal.status == 500 || refusal.code == "SlowDownRead") {
     OldListing listing(client_, minio_, reading.name.bucket, !reading.name.version.empty());
     const Result<OldKey> listed = co_await listing.look_up(reading.name.key);
     if (listed) failure.code = ErrorCode::kInvalid;
   }
-  co_return tl::unexpected(std::move(failure));
+  co_return std::unexpected(std::move(failure));
 }
 
 // Some stores list another ETag than they send. The listing then tells whether it is still the same

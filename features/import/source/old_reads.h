@@ -35,7 +35,7 @@ class OldReads {
   // Likewise, with the errors of OldStore.
   Task<Result<S3Reply>> read(Reading reading);
   Task<Result<S3Reply>> read_despite_etag(Reading reading);
-  Task<tl::unexpected<Error>> explain(Reading reading, Error error);
+  Task<std::unexpected<Error>> explain(Reading reading, Error error);
   Task<Status> add_tags(OldName name, const S3Reply& head, rows::HeadRow& row);
   // Nothing: the store does not tell.
   Task<Result<std::optional<uint64_t>>> part_size(OldName name, uint32_t number, bool head);

@@ -50,7 +50,7 @@ class S3OldStore final : public OldStore {
       if (any.is(ErrorCode::kNoSuchBucket)) continue;
       // A bucket that is left out counts as deleted.
       if (any.is(ErrorCode::kInvalid)) co_return fail(ErrorCode::kDenied, any.error().message);
-      if (!any) co_return tl::unexpected(any.error());
+      if (!any) co_return std::unexpected(any.error());
       all->emplace_back().name = name;
       all->back().created.ms = import_.created_ms();
     }
@@ -64,7 +64,7 @@ class S3OldStore final : public OldStore {
     if (read) co_return std::move(read->settings);
     const bool is_of_bucket = read.is(ErrorCode::kInvalid) || read.is(ErrorCode::kNoSuchBucket);
     if (is_of_bucket && refusal_of(read.error()).status == 0)
-      co_return tl::unexpected(read.error());
+      co_return std::unexpected(read.error());
     co_return old_failure(read.error());
   }
 

@@ -31,12 +31,12 @@ constexpr size_t kBucketNotesMax = 100, kBucketsNamedInNote = 3;
 constexpr double kNamesPerSecond = 400, kBodiesPerSecond = 100, kBodyBytesPerSecond = 50e6;
 constexpr double kGentleSlowdown = 3;
 
-tl::unexpected<Error> survey_failure(const Error& error) {
+std::unexpected<Error> survey_failure(const Error& error) {
   if (error.code == ErrorCode::kCancelled)
     return fail(ErrorCode::kInvalid,
                 fmt::format("the source store did not respond within {}; check its address",
                             human_span(ms_of(kSurveyEnds))));
-  return fail(ErrorCode::kInvalid, old_failure(error).value().message);
+  return fail(ErrorCode::kInvalid, old_failure(error).error().message);
 }
 
 class Surveyor {

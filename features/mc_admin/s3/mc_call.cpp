@@ -25,11 +25,11 @@ std::string suffix_of_root(std::string_view root) {
 
 }  // namespace
 
-tl::unexpected<Error> mc_error(ErrorCode code, std::string_view name, std::string message) {
+std::unexpected<Error> mc_error(ErrorCode code, std::string_view name, std::string message) {
   return fail(code, std::move(message), std::string(name));
 }
 
-tl::unexpected<Error> mc_invalid(std::string message) {
+std::unexpected<Error> mc_invalid(std::string message) {
   return mc_error(ErrorCode::kInvalid, "XMinioAdminInvalidArgument", std::move(message));
 }
 

@@ -16,9 +16,9 @@ using McJson = nlohmann::json;
 using McReply = Task<Result<McJson>>;  // null: the answer has no body
 
 // An error with one of MinIO's codes, by which its clients decide. kNotFound is a 404, else a 400.
-tl::unexpected<Error> mc_error(ErrorCode code, std::string_view name, std::string message);
+std::unexpected<Error> mc_error(ErrorCode code, std::string_view name, std::string message);
 inline constexpr std::string_view kMcCodePrefix = "XMinio";
-tl::unexpected<Error> mc_invalid(std::string message);
+std::unexpected<Error> mc_invalid(std::string message);
 
 struct McCall {
   Call& call;

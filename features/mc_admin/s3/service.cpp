@@ -100,7 +100,7 @@ class McAdmin final : public MinioAdminApi {
     Result<HttpResponse> reply = co_await std::move(work);
     if (reply) co_return std::optional(std::move(*reply));
     const Error& error = reply.error();
-    if (!error.detail.starts_with(kMcCodePrefix)) co_return tl::unexpected<Error>(error);
+    if (!error.detail.starts_with(kMcCodePrefix)) co_return std::unexpected<Error>(error);
     call.log_reason += ": " + error.message;
     McJson failure;
     failure["Code"] = error.detail, failure["Message"] = error.message;
@@ -186,7 +186,7 @@ class McAdmin final : public MinioAdminApi {
     call.log_reason = std::string(operation.name) + mc_subject(mc);
     const Status current = co_await accounts.users().confirm(call.soon());
     if (!current && !has_word(kMcRevocations, operation.name))
-      co_return tl::unexpected(current.error());
+      co_return std::unexpected(current.error());
     Result<McJson> done = co_await operation.run(mc);
     CO_TRY_STATUS(current);  // only a revocation has taken effect
     // Each operation has checked first. Clients repeat it after a conflict, and then see the

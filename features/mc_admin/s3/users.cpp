@@ -22,7 +22,7 @@ Result<IamRef> other_user(const McCall& mc) {
   return user;
 }
 
-tl::unexpected<Error> name_in_use() {
+std::unexpected<Error> name_in_use() {
   return mc_invalid("Another user of this cluster already has this name or access key.");
 }
 
@@ -38,7 +38,7 @@ McReply mc_add_user(McCall& mc) {
     CO_TRY(rows::IamRow row, mc.make(IamKind::kUser, name));
     const Status made = co_await mc.accounts.create(IamKind::kUser, std::move(row), mc.call.soon(),
                                                     NameClash::kExact);
-    if (!made && !made.is(ErrorCode::kAlreadyExists)) co_return tl::unexpected(made.error());
+    if (!made && !made.is(ErrorCode::kAlreadyExists)) co_return std::unexpected(made.error());
   }
   const IamRef user = mc.find(IamKind::kUser, name);
   std::optional<AccessKey> key = keys.find(name);

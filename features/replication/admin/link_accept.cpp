@@ -163,7 +163,7 @@ Task<Result<api::LinkAccepted>> LinksApi::accept(api::LinkAcceptRequest request)
   std::vector<std::string> unversioned;
   for (const std::string& name : names) {
     const auto bucket = co_await find_bucket(name);
-    if (!bucket && !bucket.is(ErrorCode::kNoSuchBucket)) co_return tl::unexpected(bucket.error());
+    if (!bucket && !bucket.is(ErrorCode::kNoSuchBucket)) co_return std::unexpected(bucket.error());
     // A bucket that was deleted is made again only if the command names it.
     if (!bucket && request.buckets.empty()) {
       accepted.buckets.erase(name);
@@ -191,7 +191,7 @@ Task<Result<api::LinkAccepted>> LinksApi::accept(api::LinkAcceptRequest request)
   api::LinkGrant& grant = answer.grant.emplace();
   for (const auto& named : buckets) {
     auto ready = co_await ready_bucket(named.first, named.second, owner, request);
-    if (!ready) co_return tl::unexpected(of_bucket(named.first, ready.error()));
+    if (!ready) co_return std::unexpected(of_bucket(named.first, ready.error()));
     grant.buckets.push_back(std::move(*ready));
   }
   // The policy comes first: a key without it would have the rights of any user.

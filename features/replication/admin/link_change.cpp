@@ -12,7 +12,7 @@ bool lacks_versions(const rows::LinkRow& link, const BucketState& bucket) {
   return !link.plain() && bucket.versioning != Versioning::kEnabled;
 }
 
-tl::unexpected<Error> out_of_time() {
+std::unexpected<Error> out_of_time() {
   return fail(ErrorCode::kTimeout,
               "the destination is responding slowly; specify fewer buckets at a time");
 }
@@ -99,13 +99,13 @@ Task<Status> LinksApi::prepare(LinkRef link, Plan& one, bool moves, TimePoint un
         rules_without(rules, link->name()).SerializeAsString();
     const auto fits = co_await sources_.links.prepare(std::move(unlinked), rules, std::string(),
                                                       sources_.clock.after(kGreetedWithin));
-    if (!fits) co_return tl::unexpected(of_bucket(one.bucket->name, fits.error()));
+    if (!fits) co_return std::unexpected(of_bucket(one.bucket->name, fits.error()));
   }
   // Another address may be another store, which has nothing yet.
   std::string walker = moves ? link->name() : std::string();
   auto setting = co_await sources_.links.prepare(std::move(bucket), rules, std::move(walker),
                                                  sources_.clock.after(kGreetedWithin));
-  if (!setting) co_return tl::unexpected(of_bucket(one.bucket->name, setting.error()));
+  if (!setting) co_return std::unexpected(of_bucket(one.bucket->name, setting.error()));
   one.setting = std::move(*setting);
   co_return Status();
 }
@@ -134,7 +134,7 @@ Task<Status> LinksApi::store_all(LinkRef link, std::vector<Plan>& plans, bool mo
       std::string enabled(versioning_name(Versioning::kEnabled));
       const auto set =
           co_await sources_.buckets.set(bucket->name, "versioning", enabled, sources_.soon());
-      if (!set) done = tl::unexpected(set.error());
+      if (!set) done = std::unexpected(set.error());
     }
     if (done) done = co_await store(link, plans[i], moves, until);
     if (done) continue;
@@ -150,7 +150,7 @@ Task<Status> LinksApi::store_all(LinkRef link, std::vector<Plan>& plans, bool mo
       co_return fail(ErrorCode::kUnknownOutcome,
                      of_bucket(bucket->name, done.error()).message +
                          "; some buckets may already have the new rules. Run the command again");
-    co_return tl::unexpected(of_bucket(bucket->name, done.error()));
+    co_return std::unexpected(of_bucket(bucket->name, done.error()));
   }
   co_return Status();
 }
@@ -160,7 +160,7 @@ Task<Result<api::LinkChanged>> LinksApi::change(bool adds, api::LinkChange reque
   const TimePoint until = sources_.clock.after(kLinkRequestWithin);
   const std::string& name = request.name;
   const auto found = co_await find(name);
-  if (!found && !(adds && found.is(ErrorCode::kNotFound))) co_return tl::unexpected(found.error());
+  if (!found && !(adds && found.is(ErrorCode::kNotFound))) co_return std::unexpected(found.error());
   CO_TRY_STATUS(check_not_way_back(sources_.is_importing(), name));
   const LinkRef old = found ? *found : nullptr;
   rows::LinkRow row;

@@ -34,7 +34,7 @@ constexpr WayWords kLinkWords{"https://core.example.net:3900",
 constexpr WayWords kImportWords{"http://old.example.net:9000", "use --bucket to specify a bucket",
                                 "to stop an import, use `covey import pause`", true};
 
-tl::unexpected<Error> bad_link(std::string why) {
+std::unexpected<Error> bad_link(std::string why) {
   return fail(ErrorCode::kInvalid, std::move(why));
 }
 

@@ -71,7 +71,7 @@ Task<Result<std::vector<api::LinkStatus>>> LinksApi::status(api::ByName request)
   const std::string& only = request.name;
   LinkTable& table = sources_.links.table();
   const auto found = co_await find(only);
-  if (!only.empty() && !table.find(only) && !found) co_return tl::unexpected(found.error());
+  if (!only.empty() && !table.find(only) && !found) co_return std::unexpected(found.error());
   std::vector<api::LinkStatus> shown;
   if (table.list().empty()) co_return shown;
   const auto buckets = co_await sources_.buckets.all(sources_.soon());

@@ -130,9 +130,9 @@ Task<Result<api::LinkBuckets>> LinksApi::resync(api::LinkRequest request) {
     CO_TRY(const BucketRef bucket, co_await find_bucket(listed->name));
     const auto setting = co_await sources_.links.prepare(bucket, link_rules(*bucket), link->name(),
                                                          sources_.clock.after(kGreetedWithin));
-    if (!setting) co_return tl::unexpected(of_bucket(bucket->name, setting.error()));
+    if (!setting) co_return std::unexpected(of_bucket(bucket->name, setting.error()));
     const Status stored = co_await store_rules(bucket->name, rules_setting_of(*bucket), *setting);
-    if (!stored) co_return tl::unexpected(of_bucket(bucket->name, stored.error()));
+    if (!stored) co_return std::unexpected(of_bucket(bucket->name, stored.error()));
     answer.buckets.push_back(bucket->name);
   }
   co_return answer;
@@ -176,7 +176,7 @@ Task<Result<api::LinkCheckStep>> LinksApi::check(api::LinkCheckRequest request) 
   CO_TRY(const BucketRef bucket, co_await find_bucket(request.bucket));
   const auto page = co_await sources_.links.check(bucket, request.name, request.from,
                                                   sources_.clock.after(kLinkRequestWithin));
-  if (!page) co_return tl::unexpected(of_bucket(bucket->name, page.error()));
+  if (!page) co_return std::unexpected(of_bucket(bucket->name, page.error()));
   api::LinkCheckStep answer{page->compared, page->only_there, page->next};
   for (const CheckPage::Difference& one : page->differences)
     answer.differences.push_back({one.key, one.version_id, one.what});

@@ -53,7 +53,7 @@ Task<Result<bool>> make_tags_equal(const PlainEnds& ends, ObjectInfo object) {
         tags[tag.child("Key")->text] = tag.child("Value") ? tag.child("Value")->text : "";
     if (!unreadable && tags == object.tags) co_return false;
   } else if (!leaves_open(has.error()) && !has.is(ErrorCode::kNotImplemented)) {
-    co_return tl::unexpected(has.error());
+    co_return std::unexpected(has.error());
   } else if (object.tags.empty()) {
     co_return false;  // the store has no tags, or the key may not see them
   }
@@ -208,14 +208,15 @@ class PlainCarrier final : public Carrier {
       co_return fail(kNeverSendable, std::string(kUnderClientKey));
     const Result<S3Reply> there = co_await client_.call(ends.head(key, object));
     if (there || refusal_of(there.error()).status != 0) ends.answered = true;
-    if (!there && !leaves_open(there.error())) co_return tl::unexpected(there.error());
+    if (!there && !leaves_open(there.error())) co_return std::unexpected(there.error());
 
     if (desired.kind == DesiredState::Kind::kAbsent) {
       co_await uploads_.abandon(ends, key);
       // In a bucket with versions, each DELETE would add a marker.
       if (!there && refusal_of(there.error()).status == 404) co_return false;
       const Result<S3Reply> deleted = co_await client_.call(ends.call("DELETE", key));
-      if (!deleted && !deleted.is(ErrorCode::kNoSuchKey)) co_return tl::unexpected(deleted.error());
+      if (!deleted && !deleted.is(ErrorCode::kNoSuchKey))
+        co_return std::unexpected(deleted.error());
       co_return true;
     }
     CO_TRY_STATUS(co_await fit_to_store(ends, object));
@@ -267,12 +268,12 @@ class PlainCarrier final : public Carrier {
   }
 
   Task<Status> learn_refusals(const PlainEnds& ends, std::string key) {
-    if (ends.broken) co_return tl::unexpected(*ends.broken);
+    if (ends.broken) co_return std::unexpected(*ends.broken);
     const Result<StoreTrial> trial = co_await try_store(client_, ends.there, std::move(key));
     if (trial) refused_ = trial->refused;
     if (trial.is(ErrorCode::kTimeout)) ends.broken = trial.error();
     if (trial || is_declined(trial.error())) co_return Status();
-    co_return tl::unexpected(trial.error());
+    co_return std::unexpected(trial.error());
   }
 
   Task<Result<bool>> send_tags(const PlainEnds& ends, ObjectInfo object) {
@@ -325,7 +326,7 @@ class PlainCarrier final : public Carrier {
       wants_even_parts_ = true;
       co_return fail(ErrorCode::kStale, resumed.error().message);  // the next round cuts it anew
     }
-    if (!resumed) co_return tl::unexpected(resumed.error());
+    if (!resumed) co_return std::unexpected(resumed.error());
     // Ceph 16 spoils the tags that an upload begins with.
     if (*resumed || !object.tags.empty()) {
       CO_TRY_STATUS(co_await send_tags(ends, object));

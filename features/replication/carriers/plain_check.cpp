@@ -42,7 +42,7 @@ Task<Result<Finding>> look_closer(const PlainEnds& ends, const Destination& to, 
     co_return found;
   }
   const Result<S3Reply> there = co_await ends.client.call(ends.head(key, desired.object));
-  if (!there && refusal_of(there.error()).status != 404) co_return tl::unexpected(there.error());
+  if (!there && refusal_of(there.error()).status != 404) co_return std::unexpected(there.error());
   if (!there) {
     found.what = "missing at the destination";
   } else if (!is_same_object(desired.object, *there)) {

@@ -23,8 +23,8 @@ bool is_retained(const ObjectLock& lock, WallTime now) {
   return lock.mode != Retention::kNone && lock.until.ms > now.ms;
 }
 
-tl::unexpected<Error> lock_failure(std::string_view what, const Error& error) {
-  if (!is_declined(error)) return tl::unexpected(error);
+std::unexpected<Error> lock_failure(std::string_view what, const Error& error) {
+  if (!is_declined(error)) return std::unexpected(error);
   return fail(kLockDeclined,
               fmt::format("the source store rejected the object's {}: {}", what, error.message));
 }
@@ -35,7 +35,7 @@ Task<Status> add_if_copy(const PlainEnds& ends, const ObjectInfo& version, std::
   S3Call call = ends.head(version.key, version);
   if (!id.empty()) call.query.emplace_back("versionId", std::move(id));
   const Result<S3Reply> there = co_await ends.client.call(std::move(call));
-  if (!there && !is_declined(there.error())) co_return tl::unexpected(there.error());
+  if (!there && !is_declined(there.error())) co_return std::unexpected(there.error());
   if (!there || !is_same_version(version, *there)) co_return Status();
   LockedCopy& copy = copies.emplace_back();
   copy.id = there->header("x-amz-version-id");

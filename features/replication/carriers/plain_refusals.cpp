@@ -37,14 +37,14 @@ Task<Result<StoreTrial>> try_store(S3Client& client, std::string bucket, std::st
     all.emplace_back(header.name, header.sample);
   const Status with_all = co_await try_upload(client, upload, all, trial);
   if (!with_all) {
-    if (!is_declined(with_all.error())) co_return tl::unexpected(with_all.error());
+    if (!is_declined(with_all.error())) co_return std::unexpected(with_all.error());
     CO_TRY_STATUS(co_await try_upload(client, upload, S3Fields(), trial));
     for (const OptionalHeader& header : kOptionalHeaders) {
       S3Fields one;
       one.emplace_back(header.name, header.sample);
       const Status taken = co_await try_upload(client, upload, std::move(one), trial);
       if (taken) continue;
-      if (!is_declined(taken.error())) co_return tl::unexpected(taken.error());
+      if (!is_declined(taken.error())) co_return std::unexpected(taken.error());
       if (is_unsupported(taken.error()))
         trial.refused.emplace_back(header.name);
       else

@@ -114,7 +114,7 @@ Task<bool> digest_piece(Pool& cpu, std::shared_ptr<RangeDigests> digests, Blob p
 }  // namespace
 
 // Tells a version that is gone, and one that cannot be read, from a cluster that cannot answer now.
-tl::unexpected<Error> source_failure(const Error& error) {
+std::unexpected<Error> source_failure(const Error& error) {
   switch (error.code) {
     case ErrorCode::kNoSuchKey:
     case ErrorCode::kNoSuchVersion:
@@ -276,7 +276,7 @@ Task<Result<std::vector<uint64_t>>> plain_parts(const PlainEnds& ends, ObjectInf
 Task<Result<S3Reply>> send_range(const PlainEnds& ends, S3Call call, ObjectInfo object,
                                  uint64_t first, uint64_t bytes) {
   CO_TRY(const std::unique_ptr<Throttle::Turn> turn, co_await ends.deps.throttle.turn(bytes));
-  if (ends.broken) co_return tl::unexpected(*ends.broken);
+  if (ends.broken) co_return std::unexpected(*ends.broken);
   CO_TRY(std::unique_ptr<BodyReader> body, co_await open_source(ends, object, first, bytes));
   const auto digests = std::make_shared<RangeDigests>();
   const bool held = bytes <= kHeldBodyBytesMax;

@@ -49,7 +49,7 @@ Task<Result<DesiredState>> desired_state(const PlainEnds& ends, const Destinatio
 DesiredState desired_state_of(const PlainEnds& ends, std::string key, const rows::HeadRow& version);
 void leave_out(const RefusedHeaders& refused, ObjectInfo& object);
 // An error of this cluster as send_range() gives it.
-tl::unexpected<Error> source_failure(const Error& error);
+std::unexpected<Error> source_failure(const Error& error);
 
 // The headers of the PUT or CreateMultipartUpload that makes the object there, but for its locks.
 S3Fields plain_headers(const PlainEnds& ends, const ObjectInfo& object);

@@ -64,7 +64,7 @@ Task<Result<std::vector<LabelThere>>> own_labels(const PlainEnds& ends,
   for (const UploadThere& upload : open) {
     if (upload.key != key) continue;
     const Result<PartsThere> parts = co_await parts_there(ends.client, upload, kLabelNumberMin - 2);
-    if (!parts && !is_declined(parts.error())) co_return tl::unexpected(parts.error());
+    if (!parts && !is_declined(parts.error())) co_return std::unexpected(parts.error());
     if (!parts || parts->empty()) continue;
     const auto last = parts->rbegin();
     // The upload of another client that has so many parts also has the part before.
@@ -115,7 +115,7 @@ Task<Status> send_parts(const PlainEnds& ends, PartQueue& queue) {
         co_await send_range(ends, std::move(call), queue.object, first, bytes);
     if (!reply) {
       queue.failed = true;
-      co_return tl::unexpected(reply.error());
+      co_return std::unexpected(reply.error());
     }
     ends.took_part = true;
     queue.parts[number] = {bytes, std::string(without_quotes(reply->header("etag")))};
@@ -161,7 +161,7 @@ Task<Status> PlainUploads::find(const PlainEnds& ends, Upload& upload) {
   }
   if (upload.upload.id.empty()) co_return Status();
   Result<PartsThere> parts = co_await parts_there(ends.client, upload.upload, 0);
-  if (!parts && !is_declined(parts.error())) co_return tl::unexpected(parts.error());
+  if (!parts && !is_declined(parts.error())) co_return std::unexpected(parts.error());
   if (parts) {
     upload.parts = *std::move(parts);
   } else {
@@ -204,7 +204,7 @@ Task<Result<bool>> PlainUploads::send(const PlainEnds& ends, ObjectInfo object,
   }
   if (!upload.labelled) {
     const Status labelled = co_await label(ends, upload);
-    if (!labelled && !is_declined(labelled.error())) co_return tl::unexpected(labelled.error());
+    if (!labelled && !is_declined(labelled.error())) co_return std::unexpected(labelled.error());
   }
   std::vector<Task<Status>> senders;
   for (size_t i = 0; i < kPartsAtOnce; ++i) senders.push_back(send_parts(ends, upload));
@@ -215,7 +215,7 @@ Task<Result<bool>> PlainUploads::send(const PlainEnds& ends, ObjectInfo object,
   if (!completed) {
     // Parts that the store does not accept would be offered again for ever.
     if (refusal_of(completed.error()).status == 400) co_await abandon(ends, name.second);
-    co_return tl::unexpected(completed.error());
+    co_return std::unexpected(completed.error());
   }
   begun_.erase(name);
   co_await abort_labelled(ends, name.second, std::string(), upload.label_id);

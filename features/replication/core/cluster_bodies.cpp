@@ -25,7 +25,7 @@ class WatchedReader final : public BodyReader {
       : body_(std::move(body)), read_(std::move(read)) {}
   Task<Result<Blob>> next() override {
     Result<Blob> piece = co_await body_->next();
-    if (!piece) *read_ = tl::unexpected<Error>(piece.error());
+    if (!piece) *read_ = std::unexpected<Error>(piece.error());
     co_return piece;
   }
 

@@ -170,7 +170,7 @@ Task<Status> Receiver::judge(Asked& asked, int index, BodySource& piece) {
   rows::LinkItem& item = *asked.call.mutable_items(index);
   Result<rows::HeadRow> theirs = rows::HeadRow();
   if (Status allowed = check_item(item, asked.may); !allowed) {
-    theirs = tl::unexpected<Error>(std::move(allowed).error());
+    theirs = std::unexpected<Error>(std::move(allowed).error());
   } else if (asked.call.verb() != rows::LinkCall::PIECE) {
     theirs = admit_version(*asked.at, item.version());
     if (theirs)
@@ -179,7 +179,7 @@ Task<Status> Receiver::judge(Asked& asked, int index, BodySource& piece) {
   }
   Result<rows::LinkVerdict> verdict = rows::LinkVerdict();
   if (!theirs) {
-    verdict = tl::unexpected<Error>(std::move(theirs).error());
+    verdict = std::unexpected<Error>(std::move(theirs).error());
   } else if (asked.call.verb() == rows::LinkCall::TELL) {
     verdict = co_await take(asked, item, std::move(*theirs));
   } else if (asked.call.verb() == rows::LinkCall::COMPARE) {
@@ -189,9 +189,9 @@ Task<Status> Receiver::judge(Asked& asked, int index, BodySource& piece) {
                    "invalid replication request: a deletion cannot include object data");
   } else {
     Status done = co_await transfer(asked, item.key(), std::move(*theirs), piece);
-    if (!done) verdict = tl::unexpected<Error>(std::move(done).error());
+    if (!done) verdict = std::unexpected<Error>(std::move(done).error());
   }
-  if (!verdict && stops_all(verdict.error())) co_return tl::unexpected<Error>(verdict.error());
+  if (!verdict && stops_all(verdict.error())) co_return std::unexpected<Error>(verdict.error());
   *asked.answer.mutable_verdicts(index) = verdict ? *verdict : verdict_of(verdict.error());
   co_return Status();
 }

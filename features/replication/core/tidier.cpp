@@ -116,7 +116,7 @@ Task<Status> Tidier::forget_grave(Dated grave) {
   auto done = co_await deps_.registers.mutate(std::move(grave.head), std::move(mutation),
                                               deps_.runtime.clock.after(kStepTimeout));
   if (done || changed_nothing(done)) co_return Status();
-  co_return tl::unexpected<Error>(std::move(done).error());
+  co_return std::unexpected<Error>(std::move(done).error());
 }
 
 // ---- backups, and buckets whose default retention holds removals back
@@ -182,7 +182,7 @@ Task<Status> Tidier::remove_version(BucketRef bucket, Dated version) {
   auto removed = co_await deps_.store.remove(std::move(request), deadline);
   const bool stays = removed.is(ErrorCode::kDenied) || removed.is(ErrorCode::kPreconditionFailed);
   if (removed || stays || changed_nothing(removed)) co_return Status();
-  co_return tl::unexpected<Error>(std::move(removed).error());
+  co_return std::unexpected<Error>(std::move(removed).error());
 }
 
 }  // namespace covey

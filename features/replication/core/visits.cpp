@@ -21,7 +21,7 @@ constexpr Duration kReachStep = std::chrono::milliseconds(750);
 using Rule = rows::LinkRules::Rule;
 
 template <class... Args>
-tl::unexpected<Error> bad_link(fmt::format_string<Args...> format, Args&&... args) {
+std::unexpected<Error> bad_link(fmt::format_string<Args...> format, Args&&... args) {
   return fail(ErrorCode::kInvalid, fmt::format(format, std::forward<Args>(args)...));
 }
 

@@ -23,7 +23,7 @@ class RequestReader final : public BodyReader {
   std::unique_ptr<BodyReader> piece_;
 };
 
-tl::unexpected<Error> not_a_call() {
+std::unexpected<Error> not_a_call() {
   return fail(ErrorCode::kInvalid, "The request body is not a valid replication request.");
 }
 

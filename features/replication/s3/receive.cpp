@@ -73,14 +73,14 @@ Status check_protected(const Call& call) {
 }
 
 // The store names no code of S3. Without one the sender would not hear the reason.
-tl::unexpected<Error> for_sender(Error error) {
+std::unexpected<Error> for_sender(Error error) {
   if (error.detail.empty() && error.code == ErrorCode::kInvalid)
     return s3_error(S3Code::kInvalidRequest, std::move(error.message));
   if (error.detail.empty() && error.code == ErrorCode::kDenied)
     return s3_error(S3Code::kAccessDenied, std::move(error.message));
   if (error.detail.empty() && error.code == ErrorCode::kTooLarge)
     return s3_error(S3Code::kEntityTooLarge, std::move(error.message));
-  return tl::unexpected<Error>(std::move(error));
+  return std::unexpected<Error>(std::move(error));
 }
 
 HttpResponse bytes_reply(std::string bytes) {

@@ -63,8 +63,7 @@ std::string clashes_text(const rows::UserSyncAnswer& answer) {
   std::string text;
   for (const std::string& clash : answer.clashes())
     text += (text.empty() ? "" : "; ") + clash.substr(0, kClashBytesMax);
-  std::ranges::replace_if(
-      text, [](unsigned char c) { return c < ' ' || c == 127; }, '?');
+  std::ranges::replace_if(text, [](unsigned char c) { return c < ' ' || c == 127; }, '?');
   const auto told = static_cast<uint32_t>(answer.clashes_size());
   if (answer.clash_count() > told) text += fmt::format("; {} more", answer.clash_count() - told);
   return text;
@@ -193,7 +192,7 @@ class UserSyncSender::Line {
     co_return answer;
   }
 
-  static tl::unexpected<Error> with_advice(Error error) {
+  static std::unexpected<Error> with_advice(Error error) {
     const S3Refusal refusal = refusal_of(error);
     if (refusal.code == "AccessDenied")
       error.message =
@@ -202,7 +201,7 @@ class UserSyncSender::Line {
     else if (refusal.status >= 400 && refusal.status < 500 && refusal.status != 403 &&
              refusal.code != "InvalidRequest")
       error.message += ". The target must be a Covey cluster that supports --users";
-    return tl::unexpected<Error>(std::move(error));
+    return std::unexpected<Error>(std::move(error));
   }
 
   UserSyncSender& sender_;

@@ -73,7 +73,7 @@ Task<Status> RestoreApi::check_other_bucket(rows::RestoreRow& wish) {
 Task<Result<RestoreApi::Checked>> RestoreApi::check(api::RestoreRequest request) {
   CO_TRY_STATUS(check_level(core_.topology, kRestoreLevel, "restores"));
   auto found = co_await core_.buckets.find(request.bucket, core_.soon(), Freshness::kNow);
-  if (!found) co_return tl::unexpected(of_bucket(request.bucket, found.error()));
+  if (!found) co_return std::unexpected(of_bucket(request.bucket, found.error()));
   Checked checked{{}, *found};
   const BucketState& source = *checked.source;
   CO_TRY_STATUS(check_restore_source(source));
@@ -127,7 +127,7 @@ Task<Result<api::RestoreState>> RestoreApi::start(api::RestoreRequest request) {
     NewBucket wanted{request.into, checked.source->owner, core_.config.region};
     if (core_.config.new_buckets == "closed") close_settings(wanted.settings);
     const auto made = co_await core_.buckets.create(std::move(wanted), core_.soon());
-    if (!made) co_return tl::unexpected(of_bucket(request.into, made.error()));
+    if (!made) co_return std::unexpected(of_bucket(request.into, made.error()));
     checked.wish.set_into_id(std::string((*made)->id.view()));
   }
   CO_TRY_STATUS(co_await restorer_.start(std::move(checked.wish), core_.soon()));

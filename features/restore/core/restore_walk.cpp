@@ -12,7 +12,7 @@ constexpr size_t kRestoresAtOnce = 32;
 constexpr size_t kRestoreWhyBytesMax = 200;
 constexpr const char* kCannotGoOn = "restore";  // Error::detail: the fault is not one key's
 
-tl::unexpected<Error> unfit_bucket(const BucketState& bucket, const char* why) {
+std::unexpected<Error> unfit_bucket(const BucketState& bucket, const char* why) {
   return fail(ErrorCode::kInvalid, "bucket " + bucket.name + " " + why, kCannotGoOn);
 }
 
@@ -86,7 +86,7 @@ Task<Status> RestoreWalk::do_key(const KeyHistory& history, Outcome& outcome) {
     done = co_await restore_in_place(history, state == PastState::kObject);
   else if (state == PastState::kObject)
     done = co_await copy_to_target(history);
-  if (!done && !is_fault_of_key(done.error())) co_return tl::unexpected(done.error());
+  if (!done && !is_fault_of_key(done.error())) co_return std::unexpected(done.error());
   outcome.kind = done.value_or(Outcome::kFailed);
   if (!done) outcome.why = to_string(done.error());
   if (outcome.kind == Outcome::kLost) outcome.why = "the version from that time no longer exists";
@@ -125,7 +125,7 @@ Task<Result<RestoreWalk::Outcome::Kind>> RestoreWalk::copy_to_target(const KeyHi
   absent.if_none_match.emplace_back("*");
   const auto copied = co_await copy(history.past, std::move(absent));
   if (copied) co_return Outcome::kRestored;
-  if (!copied.is(ErrorCode::kPreconditionFailed)) co_return tl::unexpected(copied.error());
+  if (!copied.is(ErrorCode::kPreconditionFailed)) co_return std::unexpected(copied.error());
   CO_TRY(const bool same, co_await is_same(history.past, target_, std::nullopt));
   co_return same ? Outcome::kRestored : Outcome::kChanged;
 }

@@ -145,7 +145,7 @@ Task<Status> Restorer::work(Scope& scope, Restore& restore) {
     const Result<bool> more =
         co_await walk.next_page(restore.progress, page_versions, kLeftNamedMax);
     if (lost_a_race(more) && tries < kPageTriesMax) continue;
-    if (!more) co_return tl::unexpected(more.error());
+    if (!more) co_return std::unexpected(more.error());
     tries = 0;
     restore.progress.clear_error();
     if (!*more) restore.progress.set_ended_ms(runtime_.clock.wall_now().ms);

@@ -143,7 +143,7 @@ Task<Result<ReadBlock>> next_block(Runtime& runtime, MemoryBudget& memory, BodyS
   body.lend(std::move(lease));
   Result<Blob> bytes = co_await read_block(body, block_bytes);
   block.lease = body.take_lease();
-  if (!bytes) co_return tl::unexpected<Error>(std::move(bytes).error());
+  if (!bytes) co_return std::unexpected<Error>(std::move(bytes).error());
   block.lease.shrink(bytes->size());
   if (encrypt) block.sealed.shrink(sealed_bytes(bytes->size()));
   block.bytes = std::move(*bytes);

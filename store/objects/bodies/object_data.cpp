@@ -50,7 +50,7 @@ class ObjectData::SourceReader : public BodyReader {
     if (piece) co_return piece;
     TimePoint deadline = data_.runtime_.clock.after(kLookAgainWithin);
     Error why = co_await data_.why_missing(source_, std::move(piece).error(), deadline);
-    co_return tl::unexpected<Error>(std::move(why));
+    co_return std::unexpected<Error>(std::move(why));
   }
 
  private:
@@ -71,12 +71,12 @@ Task<Status> ObjectData::load_inline_body(HeadAt& head, TimePoint deadline) {
       const Result<Blob> block = co_await blocks_.get(head.partition, {version, 0}, 0, stored,
                                                       step(runtime_.clock, deadline));
       read = block ? Result<std::string>(std::string(block->view()))
-                   : tl::unexpected<Error>(block.error());
+                   : std::unexpected<Error>(block.error());
     }
     if (!read) {
       Error why = co_await why_missing(source_of(head), std::move(read).error(),
                                        step(runtime_.clock, deadline));
-      co_return tl::unexpected<Error>(std::move(why));
+      co_return std::unexpected<Error>(std::move(why));
     }
     head.inline_body = std::move(*read);
   }
@@ -134,7 +134,7 @@ Task<Result<rows::ManifestChunk>> ObjectData::chunk_with(HeadAt& head, uint32_t 
   if (read) co_return read;
   Error why = co_await why_missing(source_of(head), std::move(read).error(),
                                    step(runtime_.clock, deadline));
-  co_return tl::unexpected<Error>(std::move(why));
+  co_return std::unexpected<Error>(std::move(why));
 }
 
 Task<Result<std::vector<rows::ManifestPart>>> ObjectData::parts(HeadAt& head, TimePoint deadline) {
@@ -147,7 +147,7 @@ Task<Result<std::vector<rows::ManifestPart>>> ObjectData::parts(HeadAt& head, Ti
   if (parts) co_return parts;
   Error why = co_await why_missing(source_of(head), std::move(parts).error(),
                                    step(runtime_.clock, deadline));
-  co_return tl::unexpected<Error>(std::move(why));
+  co_return std::unexpected<Error>(std::move(why));
 }
 
 Task<Status> ObjectData::check_blocks(HeadAt& head, const std::vector<rows::ManifestPart>& parts,
@@ -168,7 +168,7 @@ Task<Status> ObjectData::check_blocks(HeadAt& head, const std::vector<rows::Mani
     Error missing{ErrorCode::kNotFound, "a block is missing or corrupt on all replicas", {}};
     Error why =
         co_await why_missing(source_of(head), std::move(missing), step(runtime_.clock, deadline));
-    co_return tl::unexpected<Error>(std::move(why));
+    co_return std::unexpected<Error>(std::move(why));
   }
   co_return Status();
 }

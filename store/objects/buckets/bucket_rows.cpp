@@ -10,7 +10,7 @@ namespace covey {
 static constexpr int kStaleRetriesMax = 4;
 
 // Not kStale: callers take that for a change of their object.
-static tl::unexpected<Error> keeps_changing() {
+static std::unexpected<Error> keeps_changing() {
   return fail(ErrorCode::kUnavailable,
               "the bucket's settings changed repeatedly during the request; try again");
 }
@@ -50,7 +50,7 @@ Task<Result<std::string>> BucketRows::mutate(OpenBucket& at, RegisterKey key, Bo
     mutation.attachments = attachments;
     mutation.fence = fence_of(*at);
     co_await next_stage();
-    if (block && !block->outcome) co_return tl::unexpected<Error>(block->outcome.error());
+    if (block && !block->outcome) co_return std::unexpected<Error>(block->outcome.error());
     if (block && !block->ended.is_set()) mutation.block = block->under_way;
     auto reply = co_await of(at).mutate(key, std::move(mutation), until);
     if (block && !reply && reply.error().detail == kBlockLate) {

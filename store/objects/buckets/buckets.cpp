@@ -217,7 +217,7 @@ Task<Status> Buckets::delete_available(std::string name, rows::BucketRow row, Ti
   if (!empty || !*empty) {
     Status open = co_await bucket_register_.reopen(name, deadline);
     (void)open;  // the next write does it
-    if (!empty) co_return tl::unexpected<Error>(std::move(empty).error());
+    if (!empty) co_return std::unexpected<Error>(std::move(empty).error());
     co_return fail(ErrorCode::kBucketNotEmpty, "the bucket is not empty");
   }
   CO_TRY_STATUS(co_await bucket_register_.remove(name, row.generation(), deadline));

@@ -126,7 +126,7 @@ Task<Result<BucketRef>> BucketDirectory::find(std::string name, Freshness freshn
     Status gone = co_await withdraw(name, deadline);
     (void)gone;
   }
-  if (!row) co_return tl::unexpected<Error>(std::move(row).error());
+  if (!row) co_return std::unexpected<Error>(std::move(row).error());
   if (row->available() && (!everywhere || everywhere->generation() < row->generation())) {
     Status told = co_await publish(name, *row, deadline);
     (void)told;  // the next look tells again

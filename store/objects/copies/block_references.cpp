@@ -92,7 +92,7 @@ Task<Status> BlockReferences::still_there(const HeadAt& source, TimePoint deadli
   if (gone)
     co_return fail(ErrorCode::kConflict,
                    "the source object was replaced while it was being copied");
-  co_return tl::unexpected<Error>(std::move(now).error());
+  co_return std::unexpected<Error>(std::move(now).error());
 }
 
 }  // namespace covey

@@ -31,7 +31,7 @@ Result<Head> check_source(Result<Head> found, const Conditions& conditions) {
   if (found) holds = check_read_conditions(conditions, found->row);
   if (found && holds) return found;
   Error error = found ? std::move(holds).error() : std::move(found).error();
-  return tl::unexpected<Error>(copy_source_error(std::move(error)));
+  return std::unexpected<Error>(copy_source_error(std::move(error)));
 }
 
 constexpr int kSourceRetriesMax = 4;

@@ -255,7 +255,7 @@ Task<Status> Heads::write_fetched(OpenBucket& at, std::string key, rows::HeadRow
       written.is(ErrorCode::kDeleteMarker))
     co_return fail(ErrorCode::kNoSuchVersion,
                    "the object version has already been imported or removed");
-  co_return tl::unexpected<Error>(written.error());
+  co_return std::unexpected<Error>(written.error());
 }
 
 }  // namespace covey

@@ -15,13 +15,13 @@ constexpr Duration kFetchWithin = std::chrono::hours(24 * 7);
 
 bool is_md5(const std::string& etag) { return hex_decode(etag).value_or("").size() == 16; }
 
-tl::unexpected<Error> never_the_same() {
+std::unexpected<Error> never_the_same() {
   return fail(ErrorCode::kBadDigest,
               "the object's data does not match its ETag, and the source store returns different "
               "data on each read");
 }
 
-tl::unexpected<Error> left_far() {
+std::unexpected<Error> left_far() {
   return fail(ErrorCode::kPreconditionFailed, "the object's data does not match its ETag");
 }
 

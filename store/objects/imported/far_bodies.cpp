@@ -19,7 +19,7 @@ constexpr size_t kLargeFlightsMax = 4;
 constexpr size_t kFarQuestionsMax = 512;
 constexpr size_t kPartSizesKeptMax = 64, kUnprovenKeptMax = 4096;
 
-tl::unexpected<Error> old_store_silent() {
+std::unexpected<Error> old_store_silent() {
   return fail(ErrorCode::kUnavailable,
               "the object's data is still in the source store, which is not responding; see `covey "
               "import status`");
@@ -139,7 +139,7 @@ Task<Result<bool>> FarBodies::save_null(OpenBucket at, std::string key) {
   head.at = std::move(at), head.key = std::move(key);
   const Status found = co_await heads_.find_past_version(head, VersionName{.null = true}, false,
                                                          runtime_.clock.after(kStepTimeout));
-  if (!found && !found.is(ErrorCode::kNoSuchVersion)) co_return tl::unexpected(found.error());
+  if (!found && !found.is(ErrorCode::kNoSuchVersion)) co_return std::unexpected(found.error());
   if (!found || !head.row.far()) co_return false;
   CO_TRY(BodyFetcher::Order order, order_of(head));
   const Result<Fetched> fetched = co_await await_flight(join(std::move(order)));
@@ -158,12 +158,12 @@ Task<void> FarBodies::answer(BodyFetcher::Order order, std::shared_ptr<Question>
   if (question->length > 0) {
     auto stream = co_await order.old->open(std::move(name), question->first, question->length);
     if (stream) question->stream = std::make_unique<PassedStream>(order.old, std::move(*stream));
-    if (!stream) question->failed = tl::unexpected(stream.error());
+    if (!stream) question->failed = std::unexpected(stream.error());
   } else {
     auto sizes = co_await far_part_sizes(*order.old, std::move(name), order.far);
     if (part_sizes_.size() >= kPartSizesKeptMax) part_sizes_.clear();
     if (sizes) question->sizes = part_sizes_[order.far.version()] = *sizes;
-    if (!sizes) question->failed = tl::unexpected(sizes.error());
+    if (!sizes) question->failed = std::unexpected(sizes.error());
   }
   co_await runtime_.loop.yield();
   --questions_;
@@ -183,7 +183,7 @@ Task<Result<std::shared_ptr<FarBodies::Question>>> FarBodies::ask(const HeadAt& 
   if (!answered) co_return old_store_silent();
   if (question->failed) co_return question;
   Error why = co_await explain(head, question->failed.error());
-  co_return tl::unexpected(std::move(why));
+  co_return std::unexpected(std::move(why));
 }
 
 Task<Result<HeadAt>> FarBodies::look_again(const HeadAt& head) {
@@ -199,7 +199,7 @@ Task<Result<HeadAt>> FarBodies::look_again(const HeadAt& head) {
 Task<Error> FarBodies::explain(const HeadAt& head, Error error) {
   if (error.code != ErrorCode::kStale && error.code != ErrorCode::kInvalid &&
       error.code != ErrorCode::kNoSuchBucket)
-    co_return old_store_silent().value();
+    co_return old_store_silent().error();
   // The way back may have overwritten it there, after a client has replaced it here.
   const Result<HeadAt> now = co_await look_again(head);
   if (!now) co_return now.error();

@@ -123,7 +123,7 @@ Task<Status> Expirer::look_after(Scope& scope, Shard at, Done last) {
   bucket_ = at.bucket->name;
   auto due = co_await work(scope, at);
   bucket_.clear();
-  if (!due) co_return tl::unexpected<Error>(std::move(due).error());
+  if (!due) co_return std::unexpected<Error>(std::move(due).error());
   if (*due == 0 && !scope.stop_requested()) done = now;
   co_return Status();
 }
@@ -165,7 +165,7 @@ Status Expirer::counted(const Result<T>& done, uint64_t& count) {
     case ErrorCode::kConflict:
     case ErrorCode::kUnknownOutcome: return {};  // the next pass sees what became of it
     case ErrorCode::kDenied: ++progress_.refused; return {};
-    default: return tl::unexpected<Error>(done.error());
+    default: return std::unexpected<Error>(done.error());
   }
 }
 

@@ -16,7 +16,7 @@ namespace {
 constexpr size_t kForeignTextMax = 256;
 constexpr int64_t kForeignTimeMax = 253'402'300'799'999;  // the end of the year 9999
 
-tl::unexpected<Error> bad_version(const char* what) {
+std::unexpected<Error> bad_version(const char* what) {
   return fail(ErrorCode::kInvalid, std::string("a replicated version has an invalid ") + what);
 }
 

@@ -70,13 +70,13 @@ Task<Result<std::optional<rows::HeadRow>>> LinkedVersions::find_named(OpenBucket
   std::optional<rows::HeadRow> found;
   const auto name = co_await heads_.known_version(at, key, std::move(version_id), deadline);
   if (name.is(ErrorCode::kNoSuchVersion)) co_return found;
-  if (!name) co_return tl::unexpected<Error>(name.error());
+  if (!name) co_return std::unexpected<Error>(name.error());
   HeadAt head;
   head.at = std::move(at), head.key = std::move(key);
   Status read = co_await heads_.find_past_version(head, *name, false, deadline);
   if (read) found = std::move(head.row);
   if (read || read.is(ErrorCode::kNoSuchVersion)) co_return found;
-  co_return tl::unexpected<Error>(std::move(read).error());
+  co_return std::unexpected<Error>(std::move(read).error());
 }
 
 Task<Result<std::vector<uint64_t>>> LinkedVersions::orders(OpenBucket at, std::string key,
@@ -174,7 +174,7 @@ Task<Result<bool>> LinkedVersions::offer(OpenBucket at, std::string key, rows::H
     auto merged = co_await locks_.change(at, key, std::move(want), deadline);
     // It was removed meanwhile, and the lock may outweigh that.
     if (merged.is(ErrorCode::kNoSuchVersion)) co_return false;
-    if (!merged && !changed_nothing(merged)) co_return tl::unexpected<Error>(merged.error());
+    if (!merged && !changed_nothing(merged)) co_return std::unexpected<Error>(merged.error());
   }
   co_return true;
 }
@@ -218,7 +218,7 @@ Task<Status> LinkedVersions::bury(OpenBucket bucket, std::string key, rows::Head
   rows::HeadMutation want = link_mutation(rows::HeadMutation::BURY, theirs);
   auto buried = co_await locks_.change(at, std::move(key), std::move(want), deadline);
   if (buried || changed_nothing(buried)) co_return Status();
-  co_return tl::unexpected<Error>(std::move(buried).error());
+  co_return std::unexpected<Error>(std::move(buried).error());
 }
 
 }  // namespace covey

@@ -95,7 +95,7 @@ BucketImport parse_bucket_import(std::string_view text) {
   return import;
 }
 
-tl::unexpected<Error> closed_for_import(const BucketState& bucket) {
+std::unexpected<Error> closed_for_import(const BucketState& bucket) {
   return fail(ErrorCode::kUnavailable,
               "The bucket " + bucket.name +
                   " is unavailable during the import. Use the source store until `covey import "

@@ -133,7 +133,7 @@ using BucketRef = std::shared_ptr<const BucketState>;
 // Sets the members that are parsed from the settings.
 void parse_settings(BucketState& bucket);
 // The answer to a client's request while `import.closed`: kUnavailable.
-tl::unexpected<Error> closed_for_import(const BucketState& bucket);
+std::unexpected<Error> closed_for_import(const BucketState& bucket);
 // Whether its policy or its ACL allows something to everybody.
 bool is_public(const BucketState& bucket);
 

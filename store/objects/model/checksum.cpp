@@ -56,7 +56,7 @@ class CrcJoiner {
   uint64_t factor_, factor_bytes_ = 0;
 };
 
-tl::unexpected<Error> invalid(std::string_view algorithm, std::string_view what) {
+std::unexpected<Error> invalid(std::string_view algorithm, std::string_view what) {
   return fail(ErrorCode::kInvalid, std::string(algorithm).append(what));
 }
 

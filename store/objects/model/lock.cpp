@@ -18,7 +18,7 @@ constexpr std::string_view kUntil = "locked until ";  // begins with kLocked
 constexpr int kDaysPerYear = 365;
 enum Hold : uint32_t { kNeverSaid = 0, kOff = 1, kOn = 2 };
 
-tl::unexpected<Error> locked(std::string why, int64_t until_ms = 0) {
+std::unexpected<Error> locked(std::string why, int64_t until_ms = 0) {
   std::string detail(kLocked);
   if (until_ms != 0) detail = std::string(kUntil) + std::to_string(until_ms);
   return fail(ErrorCode::kDenied, std::move(why), std::move(detail));

@@ -28,7 +28,7 @@ Task<Result<QuotaShare>> Admission::admit(OpenBucket at, std::string key, uint64
     null.null = true;
     Status found = co_await heads_.find_past_version(head, null, false, deadline);
     if (!found && !found.is(ErrorCode::kNoSuchVersion))
-      co_return tl::unexpected<Error>(found.error());
+      co_return std::unexpected<Error>(found.error());
     replaced = found.has_value();
   }
   if (replaced) change.bytes -= static_cast<int64_t>(head.row.size());

@@ -83,7 +83,7 @@ Task<void> SizeBook::look() {
   tried_ = clock_.now();
   if (found && found->silent.empty()) took_ = tried_ - began;  // else it was spent waiting
   ended_ = number;
-  failure_ = found ? Status() : Status(tl::unexpected<Error>(found.error()));
+  failure_ = found ? Status() : Status(std::unexpected<Error>(found.error()));
   if (found) {
     found->look = number, found->at = clock_.wall_now();
     for (const BucketRef& bucket : found->buckets)

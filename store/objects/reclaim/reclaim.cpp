@@ -149,7 +149,7 @@ Task<Status> Reclaimer::settle(Garbage garbage) {
                                          runtime_.clock.after(kStep));
         // Chunks that are gone everywhere: another pass did this already.
         if (!parts && !parts.is(ErrorCode::kNotFound))
-          co_return tl::unexpected<Error>(std::move(parts).error());
+          co_return std::unexpected<Error>(std::move(parts).error());
         if (parts) {
           for (const auto& part : *parts) {
             for (const auto& extent : part.extents()) extents.push_back(extent);
@@ -243,7 +243,7 @@ Task<Result<bool>> Reclaimer::stands(RegisterKey head, VersionName name, std::st
   };
   auto found = co_await find_version(read, std::move(head), to_message(name), false);
   if (found.is(ErrorCode::kNoSuchVersion)) co_return false;
-  if (!found) co_return tl::unexpected<Error>(std::move(found).error());
+  if (!found) co_return std::unexpected<Error>(std::move(found).error());
   co_return found->row.version() == version;
 }
 
@@ -288,7 +288,7 @@ Task<Result<Reclaimer::Verdict>> Reclaimer::tidy(RegisterKey version) {
   auto done =
       co_await registers_.mutate(std::move(head), std::move(mutation), runtime_.clock.after(kStep));
   const bool nothing = done.is(ErrorCode::kNoSuchKey) || done.is(ErrorCode::kNoSuchVersion);
-  if (!done && !nothing) co_return tl::unexpected<Error>(std::move(done).error());
+  if (!done && !nothing) co_return std::unexpected<Error>(std::move(done).error());
   co_return Verdict::kForget;
 }
 

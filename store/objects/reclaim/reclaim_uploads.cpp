@@ -78,7 +78,7 @@ Task<Result<bool>> Reclaimer::named(Registers& from, PartitionId partition, rows
     Manifest read;
     read.of = head.version();
     read.gone = parts.is(ErrorCode::kNotFound);
-    if (!parts && !read.gone) co_return tl::unexpected<Error>(std::move(parts).error());
+    if (!parts && !read.gone) co_return std::unexpected<Error>(std::move(parts).error());
     for (size_t i = 0; !read.gone && i < parts->size(); ++i) {
       for (const auto& extent : (*parts)[i].extents()) {
         read.names.insert(extent.version());
@@ -172,7 +172,7 @@ Task<Status> Reclaimer::abort(RegisterKey key, rows::UploadRow upload) {
   auto aborted =
       co_await registers_.mutate(std::move(key), std::move(mutation), runtime_.clock.after(kStep));
   if (!aborted && !aborted.is(ErrorCode::kPreconditionFailed))
-    co_return tl::unexpected<Error>(std::move(aborted).error());
+    co_return std::unexpected<Error>(std::move(aborted).error());
   co_return Status();
 }
 
@@ -230,7 +230,7 @@ Task<Status> Reclaimer::sweep_upload(RegisterKey key, rows::UploadRow upload) {
       co_await registers_.mutate(std::move(key), std::move(mutation), runtime_.clock.after(kStep));
   if (!removed && !removed.is(ErrorCode::kPreconditionFailed) &&
       !removed.is(ErrorCode::kNoSuchUpload)) {
-    co_return tl::unexpected<Error>(std::move(removed).error());
+    co_return std::unexpected<Error>(std::move(removed).error());
   }
   co_return Status();
 }

@@ -24,10 +24,10 @@ struct LinkedKey {
   std::vector<CompanionRow> below;              // the head, if that is to be removed
 };
 
-tl::unexpected<Error> known_already() {
+std::unexpected<Error> known_already() {
   return fail(ErrorCode::kAlreadyExists, "the change has already been applied");
 }
-tl::unexpected<Error> not_here() { return fail(ErrorCode::kNoSuchVersion, "no such version"); }
+std::unexpected<Error> not_here() { return fail(ErrorCode::kNoSuchVersion, "no such version"); }
 
 Status check_merged(rows::HeadRow merged, const rows::HeadRow& theirs) {
   merge_locks(merged, theirs);

@@ -29,7 +29,7 @@ Result<std::optional<rows::HeadRow>> parse_current(const std::optional<std::stri
   return now;
 }
 
-tl::unexpected<Error> no_such_version() {
+std::unexpected<Error> no_such_version() {
   return fail(ErrorCode::kNoSuchVersion, "no such version");
 }
 

@@ -34,7 +34,7 @@ constexpr Duration kClaimStands = std::chrono::seconds(4);
 constexpr Duration kClaimPauseMax = std::chrono::milliseconds(100);
 constexpr std::string_view kOtherClaim = "other-claim";  // detail of kConflict: look again
 
-tl::unexpected<Error> look_again(std::string why) {
+std::unexpected<Error> look_again(std::string why) {
   return fail(ErrorCode::kConflict, std::move(why), std::string(kOtherClaim));
 }
 
@@ -65,7 +65,7 @@ std::string digest_of(const CompleteRequest& request) {
   return md5(text);
 }
 
-tl::unexpected<Error> refuse_part(ErrorCode code, const CompletePart& want, uint64_t size_bytes) {
+std::unexpected<Error> refuse_part(ErrorCode code, const CompletePart& want, uint64_t size_bytes) {
   return fail(code, "invalid part", to_string(RefusedPart{want.number, size_bytes, want.etag}));
 }
 
@@ -282,7 +282,7 @@ Task<Result<ObjectInfo>> UploadCompletion::finish(UploadAt& upload, Conditions c
       if (first) {
         CO_TRY_STATUS(co_await end(upload, rows::UploadRow::OPEN, deadline));
       }
-      co_return tl::unexpected<Error>(std::move(*refused));
+      co_return std::unexpected<Error>(std::move(*refused));
     }
     rows::ConditionsMessage want;
     set_conditions(want, conditions);
@@ -295,7 +295,7 @@ Task<Result<ObjectInfo>> UploadCompletion::finish(UploadAt& upload, Conditions c
     refused.reset();
     if (written.is(ErrorCode::kConflict)) continue;  // certainly not written
     if (!written.is(ErrorCode::kPreconditionFailed) && !written.is(ErrorCode::kNoSuchKey)) {
-      co_return tl::unexpected<Error>(std::move(written).error());
+      co_return std::unexpected<Error>(std::move(written).error());
     }
     refused = std::move(written).error();
   }
@@ -439,7 +439,7 @@ Task<Result<ObjectInfo>> UploadCompletion::complete(CompleteRequest request, Tim
       }
       done = co_await finish(upload, request.conditions, first, deadline);
     } else {
-      done = tl::unexpected<Error>(std::move(mine).error());
+      done = std::unexpected<Error>(std::move(mine).error());
     }
     if (done && first) made.share.written();
     if (done && !first && other)

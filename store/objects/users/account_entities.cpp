@@ -15,7 +15,7 @@ std::string title_of_entity(IamKind kind, const rows::IamRow& row) {
   return fmt::format("{} {}", iam_noun(kind), row.name());
 }
 
-tl::unexpected<Error> entity_exists(IamKind kind, const rows::IamRow& row) {
+std::unexpected<Error> entity_exists(IamKind kind, const rows::IamRow& row) {
   return fail(ErrorCode::kAlreadyExists, title_of_entity(kind, row) + " already exists");
 }
 

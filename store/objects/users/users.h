@@ -33,7 +33,7 @@ struct AccessKey {
   uint64_t secret_version = 0;
 };
 
-inline tl::unexpected<Error> key_not_found(const std::string& access_key) {
+inline std::unexpected<Error> key_not_found(const std::string& access_key) {
   return fail(ErrorCode::kNotFound, "access key " + access_key + " does not exist");
 }
 

@@ -17,9 +17,7 @@ def program():
     path = os.path.join(TREE, "build", "porcupine")
     with open(__file__) as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)  # pytest has several workers
-        if not shutil.which("go"):
-            for arguments in (["update"], ["install", "golang-go"]):
-                subprocess.run([os.path.join(TREE, "deploy", "apt"), *arguments], check=True)
+        assert shutil.which("go"), "this test requires Go 1.27 or later; see https://go.dev/doc/install"
         subprocess.run(["go", "build", "-buildvcs=false", "-o", path], cwd=os.path.dirname(__file__), check=True)
     return path
 

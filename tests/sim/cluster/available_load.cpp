@@ -38,7 +38,7 @@ Task<Status> AvailableLoad::make_bucket() {
   bucket.consistency = Consistency::kAvailable;
   auto made = co_await at->objects().buckets().create(std::move(bucket),
                                                       at->clock().after(kAvailableDeadline));
-  if (!made) co_return tl::unexpected<Error>(made.error());
+  if (!made) co_return std::unexpected<Error>(made.error());
   bucket_ = *made;
   co_return Status();
 }

@@ -220,7 +220,7 @@ Task<bool> Client::put(At at, std::string key, KeyOp::Kind kind) {
   ChunkSource body(chunk);
   auto done = co_await at->objects().put(std::move(request), body, deadline(at));
   Status status;
-  if (!done) status = tl::unexpected<Error>(done.error());
+  if (!done) status = std::unexpected<Error>(done.error());
   if (done) world_.history.saw(key, done->etag);
   if (done && done->etag != chunk_etag(chunk)) world_.complain("a put returned another ETag");
   co_return this->record(at, key, std::move(op), status);
@@ -260,7 +260,7 @@ Task<bool> Client::read(At at, std::string key, bool head_only) {
   }
   Status status;
   if (!got) {
-    status = tl::unexpected<Error>(got.error());
+    status = std::unexpected<Error>(got.error());
     bool missing = got.is(ErrorCode::kNoSuchKey) && !at->dead();
     record(at, key, std::move(op), status);
     co_return missing;
@@ -295,7 +295,7 @@ Task<Status> Client::read_body(At at, GetResult* got, std::string etag) {
       if (world_.knobs.reclaim && world_.loop.now() - began > world_.knobs.reclaim_delay)
         fair = true;  // it was displaced and given back meanwhile
       if (!fair) world_.complain("a body cannot be read: " + to_string(piece.error()));
-      co_return tl::unexpected<Error>(piece.error());
+      co_return std::unexpected<Error>(piece.error());
     }
     if (piece->empty()) break;
     if (!check.take(piece->view())) {
@@ -372,7 +372,7 @@ Task<void> Client::touch(At at, std::string key) {
   tags["t"] = std::to_string(rng_.below(100));
   auto done = co_await at->objects().set_tags(world_.bucket, key, std::nullopt, tags, deadline(at));
   Status status;
-  if (!done) status = tl::unexpected<Error>(done.error());
+  if (!done) status = std::unexpected<Error>(done.error());
   if (done) op.write = write_in(*done);
   record(at, key, std::move(op), status);
 }

@@ -26,7 +26,7 @@ Task<void> Client::copy(At at, std::string from, std::string to) {
   auto done = co_await at->objects().copy(std::move(request), deadline(at));
   Status status;
   if (!done) {
-    status = tl::unexpected<Error>(done.error());
+    status = std::unexpected<Error>(done.error());
     if (done.is(ErrorCode::kNoSuchKey)) {
       this->record(at, from, std::move(source), status);
     } else {
@@ -120,7 +120,7 @@ Task<bool> Client::complete(At at, CompleteRequest request, KeyOp op) {
     // The second may find that the first one's outcome is past knowing.
     if (twice && done.is(ErrorCode::kNoSuchUpload)) clear = false;
     std::string why = to_string(done.error());
-    status = clear ? Status(tl::unexpected<Error>(done.error()))
+    status = clear ? Status(std::unexpected<Error>(done.error()))
                    : Status(fail(ErrorCode::kUnknownOutcome, why));
   }
   if (done && !at->dead()) world_.saw_object(key, *done, op.write);

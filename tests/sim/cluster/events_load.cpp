@@ -117,7 +117,7 @@ Task<Status> EventsLoad::subscribe(At at, Subscribed& to, bool steady, bool flip
 // One change after the other, so the steady rules stay once they were acknowledged.
 Task<void> EventsLoad::switch_rules(Subscribed& to) {
   bool steady = to.since_ns >= 0;
-  for (uint64_t left = rng_.below(6); left > 0 || to.since_ns<0; left -= left> 0 ? 1 : 0) {
+  for (uint64_t left = rng_.below(6); left > 0 || to.since_ns < 0; left -= left > 0 ? 1 : 0) {
     const bool go_on = co_await think(4 * world_.knobs.think_max);
     if (!go_on) break;
     At at = world_.pick(rng_);

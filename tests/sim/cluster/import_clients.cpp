@@ -20,7 +20,7 @@ TimePoint imported_deadline(const ImportClients::At& at) {
 
 template <class Answer>
 Result<std::string> id_in(const Result<Answer>& answer) {
-  if (!answer) return tl::unexpected<Error>(answer.error());
+  if (!answer) return std::unexpected<Error>(answer.error());
   return answer->version_id.empty() ? kOldNull : answer->version_id;
 }
 
@@ -156,7 +156,7 @@ Task<Status> ImportClients::read(At at, GetRequest request) {
   if (!got && is_no_object(got.error()))
     judge(asked.key, id ? log_.of_missing(asked, *id) : log_.of_current(asked, nullptr));
   if (!got && (is_no_object(got.error()) || got.is(ErrorCode::kDeleteMarker))) co_return Status();
-  if (!got) co_return tl::unexpected<Error>(got.error());
+  if (!got) co_return std::unexpected<Error>(got.error());
   const SiteVersion shown = shown_as(got->info);
   if (id && *id != shown.info.version_id) judge(asked.key, "a read names another version");
   judge(asked.key, id ? log_.of_version(asked, shown) : log_.of_current(asked, &shown));

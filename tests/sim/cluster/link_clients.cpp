@@ -19,7 +19,7 @@ TimePoint site_deadline(const LinkClients::At& at) { return at->clock().after(kS
 
 template <class Answer>
 Result<std::string> version_in(const Result<Answer>& answer) {
-  if (!answer) return tl::unexpected<Error>(answer.error());
+  if (!answer) return std::unexpected<Error>(answer.error());
   return answer->version_id.empty() ? kNullVersion : answer->version_id;
 }
 

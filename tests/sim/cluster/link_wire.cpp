@@ -214,7 +214,7 @@ Task<Result<std::string>> LinkWire::serve(std::shared_ptr<Request> request, Fate
   const TimePoint deadline = at->clock().after(kServeDeadline);
   auto bucket = co_await at->objects().buckets().find(request->bucket, deadline);
   if (!at->serving()) co_return fail(ErrorCode::kUnavailable, "the node has ended");
-  if (!bucket) co_return tl::unexpected<Error>(bucket.error());
+  if (!bucket) co_return std::unexpected<Error>(bucket.error());
   std::string bytes = request->bytes;
   if (fate.spoilt) bytes.back() ^= 1;
   WireSource body(std::move(bytes), fate.cut_at, fate.spoilt, 1 + rng_.below(kWirePieceBytesMax));

@@ -13,7 +13,7 @@ constexpr Duration kOldStallMax = 5s;
 constexpr Duration kOldCalmDelay = 20ms;
 constexpr size_t kOldPiecesMax = 4;  // in which a body comes, about
 
-tl::unexpected<Error> no_old_bucket() { return fail(ErrorCode::kNoSuchBucket, "no such bucket"); }
+std::unexpected<Error> no_old_bucket() { return fail(ErrorCode::kNoSuchBucket, "no such bucket"); }
 
 KeptVersion hidden_version() { return {.etag = "hidden"}; }
 

@@ -121,8 +121,7 @@ void MajorityLoss::run() {
     node->in_service = node->wanted = true;
     node->start();
   }
-  if (!run_until_joined(
-          world_, [this] { return whole(); }, kRecoverWithin))
+  if (!run_until_joined(world_, [this] { return whole(); }, kRecoverWithin))
     return world_.complain("new nodes do not join the recovered cluster");
   world_.trace.line("recovered");
   AtRest(world_).converge();

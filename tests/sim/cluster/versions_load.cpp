@@ -43,7 +43,7 @@ Task<Status> VersionsLoad::make_bucket() {
   bucket.settings["object-lock"] = "Enabled";
   auto made = co_await at->objects().buckets().create(std::move(bucket),
                                                       at->clock().after(kVersionsDeadline));
-  if (!made) co_return tl::unexpected<Error>(made.error());
+  if (!made) co_return std::unexpected<Error>(made.error());
   bucket_ = *made;
   mislead_a_clock();
   co_return Status();

@@ -259,8 +259,7 @@ bool World::formed() const {
 
 bool World::form() {
   for (SimNode* node : in_service()) node->start();
-  if (!run_until_joined(
-          *this, [this] { return formed(); }, kFormWithin)) {
+  if (!run_until_joined(*this, [this] { return formed(); }, kFormWithin)) {
     complain("the cluster does not form");
     return false;
   }

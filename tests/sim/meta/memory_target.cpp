@@ -15,7 +15,7 @@ constexpr size_t kRowsAhead = 8;
 constexpr Duration kColdForLoadAfter = std::chrono::seconds(2);
 constexpr Duration kColdAfter = std::chrono::minutes(3);
 
-tl::unexpected<Error> damaged_row(std::string_view key) {
+std::unexpected<Error> damaged_row(std::string_view key) {
   return fail(ErrorCode::kCorrupt,
               "metadata row " + hex_encode(key.substr(0, 64)) + ": its checksum does not match",
               kDamagedRow);

@@ -111,7 +111,7 @@ TEST_CASE("rebirths for damage are counted for a day, others are not") {
   at.put("meta/aside/1/why", kDamagedWhy + "page 7\n");
   at.put("meta/aside/3/why", kDamagedWhy + "page 9\n");
   at.put("meta/aside/4/why", "its disk forgot\n");
-  struct stat about {};
+  struct stat about{};
   REQUIRE(::stat((at.config.meta_dir + "/aside/3/why").c_str(), &about) == 0);
   EXPECT(damages_of_today(at.config, {about.st_mtime * 1000}) == 2u);
   EXPECT(damages_of_today(at.config, {(about.st_mtime + 25 * 3600) * 1000}) == 0u);

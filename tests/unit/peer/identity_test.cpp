@@ -109,7 +109,7 @@ TEST_CASE("a ring of secrets survives its file in every phase, and nothing else 
     EXPECT(again->use.hex() == next.use.hex());
     if (!next.settled()) EXPECT(again->other.hex() == next.other.hex());
     EXPECT(again->accepted().size() == (next.settled() ? 1 : 2));
-    struct stat info {};
+    struct stat info{};
     REQUIRE(::stat(path.c_str(), &info) == 0);
     EXPECT((info.st_mode & 0777) == 0600);
   }

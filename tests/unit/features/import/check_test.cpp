@@ -10,7 +10,7 @@ bool mentions(const std::string& text, const char* part) {
   return text.find(part) != std::string::npos;
 }
 
-uint64_t sum_of(const std::vector<ImportCheck>& steps, uint64_t ImportCheck::*figure) {
+uint64_t sum_of(const std::vector<ImportCheck>& steps, uint64_t ImportCheck::* figure) {
   uint64_t sum = 0;
   for (const ImportCheck& step : steps) sum += step.*figure;
   return sum;

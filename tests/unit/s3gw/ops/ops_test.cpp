@@ -73,12 +73,12 @@ TEST_CASE("what went wrong inside is not told to clients") {
          "At least one of the pre-conditions you specified did not hold");
   Error disk{ErrorCode::kCorrupt, "/var/lib/covey/3: a checksum differs", {}};
   EXPECT(client_message(disk, answer_of(disk, false)) == describe(S3Code::kInternalError).message);
-  Error written = s3_error(S3Code::kInvalidRequest, "Say which.").value();
+  Error written = s3_error(S3Code::kInvalidRequest, "Say which.").error();
   EXPECT(client_message(written, answer_of(written, false)) == "Say which.");
 }
 
 TEST_CASE("an S3 code survives the way through an Error") {
-  Error error = s3_error(S3Code::kXAmzContentSHA256Mismatch, "why").value();
+  Error error = s3_error(S3Code::kXAmzContentSHA256Mismatch, "why").error();
   EXPECT(answer_of(error, false) == S3Code::kXAmzContentSHA256Mismatch);
   EXPECT(is(error, S3Code::kXAmzContentSHA256Mismatch));
   EXPECT_FALSE(is(error, S3Code::kBadDigest));

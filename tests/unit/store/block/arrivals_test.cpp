@@ -40,7 +40,9 @@ TEST_CASE("arrivals: of the nodes that owe a block one sends it, and it is not f
   t.scope.spawn(t.fetch(fetched));
   t.loop.run_for(seconds(1));
   EXPECT_FALSE(fetched);
-  { Arrivals::Storing storing(t.arrivals, t.key); }
+  {
+    Arrivals::Storing storing(t.arrivals, t.key);
+  }
   EXPECT(fetched);
   EXPECT(t.arrivals.expect(t.key, t.node(2)).is(ErrorCode::kConflict));
   t.loop.run_for(seconds(2));

@@ -29,7 +29,7 @@ class BlockNode {
     auto dead = [this, incarnation] { return host.disk.crashes() != incarnation; };
     target = std::make_unique<MemoryTarget>(host.loop, rows, dead);
     Result<std::unique_ptr<Kv>> opened = host.loop.run(open_store());
-    if (!opened) return tl::unexpected<Error>(opened.error());
+    if (!opened) return std::unexpected<Error>(opened.error());
     kv = std::move(*opened);
     ++options.boot;
     store = std::make_unique<SegmentStore>(options, host.runtime(), *kv);
@@ -79,7 +79,7 @@ class BlockNode {
   }
   Result<Blob> get_now(const BlockId& id, uint32_t offset, uint32_t size) {
     auto got = host.loop.run(store->get(at(id), offset, size));
-    if (!got) return tl::unexpected<Error>(got.error());
+    if (!got) return std::unexpected<Error>(got.error());
     return got->bytes;
   }
 

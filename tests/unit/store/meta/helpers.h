@@ -61,7 +61,7 @@ struct SimKv {
     target->pace = fold_pace;
     KvOptions copy = options;
     auto opened = loop.run(open_kv(std::move(copy), host.runtime(), *target));
-    if (!opened) return tl::unexpected<Error>(opened.error());
+    if (!opened) return std::unexpected<Error>(opened.error());
     kv = std::move(*opened);
     return {};
   }

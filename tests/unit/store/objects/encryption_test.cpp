@@ -41,12 +41,12 @@ struct EncryptedFixture : ObjectsFixture {
     request.client_key = std::move(client_key);
     request.range = range;
     auto result = loop.run(store->get(std::move(request), later()));
-    if (!result) return tl::unexpected<Error>(result.error());
-    if (result->refused) return tl::unexpected<Error>(*result->refused);
+    if (!result) return std::unexpected<Error>(result.error());
+    if (result->refused) return std::unexpected<Error>(*result->refused);
     std::string bytes;
     while (true) {
       auto piece = loop.run(result->body->next());
-      if (!piece) return tl::unexpected<Error>(piece.error());
+      if (!piece) return std::unexpected<Error>(piece.error());
       if (piece->empty()) return bytes;
       bytes.append(piece->view());
     }

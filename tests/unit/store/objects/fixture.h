@@ -116,12 +116,12 @@ struct ObjectsFixture {
     request.key = std::move(key);
     request.range = range;
     auto result = loop.run(store->get(std::move(request), later()));
-    if (!result) return tl::unexpected<Error>(result.error());
-    if (result->refused) return tl::unexpected<Error>(*result->refused);
+    if (!result) return std::unexpected<Error>(result.error());
+    if (result->refused) return std::unexpected<Error>(*result->refused);
     std::string bytes;
     while (true) {
       auto piece = loop.run(result->body->next());
-      if (!piece) return tl::unexpected<Error>(piece.error());
+      if (!piece) return std::unexpected<Error>(piece.error());
       if (piece->empty()) break;
       bytes.append(piece->view());
     }
@@ -133,7 +133,7 @@ struct ObjectsFixture {
     request.bucket = b;
     request.key = std::move(key);
     auto done = loop.run(store->remove(std::move(request), later()));
-    if (!done) return tl::unexpected<Error>(std::move(done).error());
+    if (!done) return std::unexpected<Error>(std::move(done).error());
     return {};
   }
 };

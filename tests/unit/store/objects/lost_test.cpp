@@ -21,7 +21,7 @@ struct LostFixture : ObjectsFixture {
     request.source_bucket = request.bucket = b;
     request.source_key = std::move(from), request.key = "copy";
     auto done = loop.run(store->copy(std::move(request), later()));
-    if (!done) return tl::unexpected<Error>(done.error());
+    if (!done) return std::unexpected<Error>(done.error());
     return {};
   }
   Status copy_part(std::string from, std::optional<RangeSpec> range) {
@@ -32,7 +32,7 @@ struct LostFixture : ObjectsFixture {
     request.to = {b, "parts", id, 1};
     request.source_bucket = b, request.source_key = std::move(from), request.range = range;
     auto done = loop.run(store->uploads().copy_part(std::move(request), later()));
-    if (!done) return tl::unexpected<Error>(done.error());
+    if (!done) return std::unexpected<Error>(done.error());
     return {};
   }
   Status check(std::string key) {

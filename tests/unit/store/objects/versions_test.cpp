@@ -25,7 +25,7 @@ struct VersionsFixture : ObjectsFixture {
     GetRequest request;
     request.bucket = b, request.key = "k", request.version = std::move(version);
     auto got = loop.run(store->get(std::move(request), later()));
-    if (!got) return tl::unexpected<Error>(got.error());
+    if (!got) return std::unexpected<Error>(got.error());
     std::string bytes;
     while (true) {
       Blob piece = loop.run(got->body->next()).value();

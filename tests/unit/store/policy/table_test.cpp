@@ -116,7 +116,7 @@ std::string answer_to(const Policy& policy, const CaseRequest& request) {
 
 std::string outcome_of(const std::string& document, const std::string& request, std::string& why) {
   auto policy = Policy::read(document);
-  Status good = policy ? Status() : Status(tl::unexpected<Error>(policy.error()));
+  Status good = policy ? Status() : Status(std::unexpected<Error>(policy.error()));
   if (good && request == "put") good = check_bucket_policy(*policy, "b");
   if (good && request == "put user") good = check_user_policy(*policy);
   if (!good) {
