@@ -8,6 +8,7 @@
 #include "admin/core.h"
 #include "base/async/backoff.h"
 #include "base/core/log.h"
+#include "config/disk_set.h"
 #include "peer/identity/private_file.h"
 #include "report/json.h"
 #include "s3gw/ops/new_bucket.h"
@@ -26,6 +27,11 @@ bool lost_key_race(const Status& done) {
 }
 
 }  // namespace
+
+std::string Bootstrapper::note_file() const {
+  const std::string& meta = config_.meta_dir;
+  return (wanted_.supervisor ? meta.substr(0, meta.rfind('/')) : meta) + kRootKeyFile;
+}
 
 Bootstrapper::Note Bootstrapper::read_note() const {
   const std::string text = read_private(note_file()).value_or("");
@@ -210,7 +216,8 @@ void Bootstrapper::greet(uint16_t console_port) const {
   if (!console.empty()) fmt::print("console     {}\n", console);
   if (has_buckets_ && !wanted_.buckets.empty())
     fmt::print("buckets     {}\n", joined(wanted_.buckets));
-  fmt::print("commands    covey --config {} status\n", config_.file);
+  fmt::print("commands    covey --config {} status{}\n", config_.file,
+             wanted_.supervisor ? "  (or through any other disk)" : "");
   std::fflush(stdout);
 }
 

@@ -32,13 +32,13 @@ class Bootstrapper {
   void greet(uint16_t console_port) const;
 
  private:
-  // The root key of the last start, from a file of meta_dir.
+  // The root key of the last start, from a file of meta_dir or one that a disk set shares.
   struct Note {
     std::string access_key, user_id;
     bool generated = false;
     bool operator==(const Note&) const = default;
   };
-  std::string note_file() const { return config_.meta_dir + "/root-key"; }
+  std::string note_file() const;
   Note read_note() const;
   Status keep_note(const Note& note) const;
 

@@ -116,6 +116,7 @@ Task<std::vector<NodeView>> ClusterView::collect(bool routine) {
   std::erase_if(nodes, [&](const NodeView& node) {  // taken out, and gone
     const bool is_unlisted = node.wanted_role == NodeRole::kGateway && !layout->gateway(node.id) &&
                              !layout->member(node.id);
+    if (!node.disk.empty() && layout->member(node.id)) return false;  // keeps its path
     return !node.reachable() && (layout->has_departed(node.id) || is_unlisted);
   });
   for (NodeView& node : nodes)

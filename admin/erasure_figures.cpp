@@ -47,12 +47,14 @@ std::optional<Problem> coded_at_risk(const std::vector<NodeView>& nodes) {
   if (bytes == 0) return std::nullopt;
   Problem problem;
   problem.kind = "coded-at-risk", problem.severity = Severity::kWarning;
-  problem.what = fmt::format(
-      "up to {} of erasure-coded objects would be lost if another node failed", human_size(bytes));
+  problem.what = fmt::format("up to {} of erasure-coded objects would be lost if another {} failed",
+                             human_size(bytes), member_noun(nodes));
   problem.over = "redundancy of the erasure-coded objects has been restored";
-  problem.means =
-      "the objects remain readable; the data on the offline node is reconstructed on demand";
-  problem.next = {"start the offline node, or replace its machine"};
+  problem.means = fmt::format(
+      "the objects remain readable; the data on the offline {} is reconstructed on demand",
+      member_noun(nodes));
+  problem.next = {is_one_machine(nodes) ? "reconnect or replace the offline disk"
+                                        : "start the offline node, or replace its machine"};
   return problem;
 }
 

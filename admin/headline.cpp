@@ -48,9 +48,13 @@ size_t needed_members(const HealthFacts& facts) {
   return static_cast<size_t>(std::count_if(facts.nodes.begin(), facts.nodes.end(), is_needed));
 }
 
+std::string unreachable_members(const HealthFacts& facts) {
+  return fmt::format("{} of {} {}", facts.down, facts.layout.current.members.size(),
+                     is_one_machine(facts.nodes) ? "disks offline" : "nodes unreachable");
+}
+
 std::string degraded(const HealthFacts& facts, const Health& health) {
-  const std::string down = fmt::format("degraded: {} of {} nodes unreachable; ", facts.down,
-                                       facts.layout.current.members.size());
+  const std::string down = "degraded: " + unreachable_members(facts) + "; ";
   if (const Problem* refusal = refusal_of(health)) return down + refusal->what;
   if (!health.serves_all)
     return down + "some objects may be unreadable because " +
@@ -74,11 +78,12 @@ std::string not_healthy(const HealthFacts& facts, const Health& health) {
     const bool lacks = !node.gaps.lacking.empty();
     if (!lacks && node.partitions_behind == 0 && node.gaps.unchecked.empty()) continue;
     const std::string because = node.why_behind();
-    return fmt::format("recovering: {}node {} {}; do not stop another node yet",
-                       health.serves_all ? "all data is available; " : "", node.name,
+    return fmt::format("recovering: {}{} {}; {}",
+                       health.serves_all ? "all data is available; " : "", node.title(),
                        !because.empty() ? "has not caught up: " + because
                        : lacks          ? "is fetching missing blocks"
-                                        : "is catching up");
+                                        : "is catching up",
+                       caution_while_recovering(facts.nodes));
   }
   if (!worst)
     worst = first_problem(health, [](auto& one) { return one.severity == Severity::kBroken; });
@@ -94,14 +99,19 @@ std::string good_news(const HealthFacts& facts, const Health& health) {
   if (import) return "importing: " + import->what + "; keep the source store running";
   const size_t members = facts.layout.current.members.size();
   const size_t needed = needed_members(facts);
-  std::string news = fmt::format("healthy: {} nodes, tolerates 1 failure", members);
+  const bool are_disks = is_one_machine(facts.nodes);
+  std::string tolerance = are_disks ? "tolerates 1 disk failure" : "tolerates 1 failure";
   if (members == 1)
-    news = "healthy: 1 node, no redundancy";
+    tolerance = "no redundancy";
   else if (needed == members)
-    news = fmt::format("healthy: {} nodes, {} must stay online", members,
-                       members == 2 ? "both" : "all");
+    tolerance = fmt::format("{} must stay online", members == 2 ? "both" : "all");
   else if (needed > 0)
-    news = fmt::format("healthy: {} nodes, {} of which must stay online", members, needed);
+    tolerance = fmt::format("{} of which must stay online", needed);
+  else if (first_of_kind(health, kSharedDevice))
+    tolerance = "but some disks share a device";
+  const std::string news =
+      fmt::format("healthy: {}{}, {}", human_count(members, member_noun(facts.nodes)),
+                  are_disks ? " in one machine" : "", tolerance);
   const size_t warnings = count_of(health, Severity::kWarning);
   return warnings > 0 ? news + "; " + human_count(warnings, "warning") : news;
 }
@@ -116,8 +126,7 @@ void conclude(const HealthFacts& facts, Health& health) {
     if (first_of_kind(health, kind)) health.fully_replicated = false;
   if (health.unserved.touches_buckets())
     health.summary =
-        fmt::format("UNAVAILABLE: {} ({} of {} nodes unreachable)", health.unserved.what(),
-                    facts.down, facts.layout.current.members.size());
+        fmt::format("UNAVAILABLE: {} ({})", health.unserved.what(), unreachable_members(facts));
   else if (facts.down > 0)
     health.summary = degraded(facts, health);
   else

@@ -37,6 +37,21 @@ const Problem* NodeView::own_problem(std::string_view kind) const {
   return found == problems.end() ? nullptr : &*found;
 }
 
+bool is_one_machine(const std::vector<NodeView>& nodes) {
+  const auto is_disk = [](const NodeView& node) { return !node.disk.empty(); };
+  return std::ranges::any_of(nodes, is_disk) && std::ranges::all_of(nodes, [&](const auto& node) {
+           return !node.member || is_disk(node);
+         });
+}
+
+const char* member_noun(const std::vector<NodeView>& nodes) {
+  return is_one_machine(nodes) ? "disk" : "node";
+}
+
+const char* caution_while_recovering(const std::vector<NodeView>& nodes) {
+  return is_one_machine(nodes) ? "do not remove another disk yet" : "do not stop another node yet";
+}
+
 LostObjects lost_objects(const std::vector<NodeView>& nodes) {
   std::map<std::pair<std::string, std::string>, int64_t> since;
   LostObjects all;
@@ -117,6 +132,38 @@ bool is_seen_by_gateway(const std::vector<NodeView>& nodes) {
   return self != nodes.end() && self->role == "gateway";
 }
 
+// Whether an empty disk is about to take the place of the member with this name.
+bool has_new_disk(const std::vector<NodeView>& nodes, const std::string& name) {
+  const auto is_disk = [&name](const NodeView& node) {
+    return node.name == name && !node.disk.empty();
+  };
+  return std::ranges::count_if(nodes, is_disk) > 1 &&
+         std::ranges::any_of(nodes, [&](const auto& node) {
+           return is_disk(node) && node.answers() && (node.role == "waits" || node.role == "joins");
+         });
+}
+
+// The supervisor restarts members and initializes new disks, so no command is needed.
+void describe_offline_disk(const NodeView& disk, bool is_replaced, const Outage& outage,
+                           Problem& problem) {
+  problem.what = disk.title() + (disk.disk_error.empty() ? " is not responding"
+                                                         : " is offline: " + disk.disk_error);
+  problem.over = disk.title() + " is online again";
+  if (!outage.any()) problem.means = "the other disks are serving all data";
+  if (is_replaced) {
+    problem.what =
+        disk.title() + " was replaced with an empty disk, which has not been refilled yet";
+    problem.next.clear();
+    return;
+  }
+  problem.next = {"check Covey's log and the output of `dmesg`"};
+  if (outage.no_quorum.empty())
+    problem.next.push_back(fmt::format(
+        "if the disk has failed, unmount it and mount an empty one at {}; it is refilled "
+        "automatically",
+        disk.disk));
+}
+
 void tell_down(const LayoutState& layout, const std::vector<NodeView>& nodes,
                const std::set<NodeId>& up, const Outage& outage, WallTime now, Health& health) {
   for (const Member& member : layout.current.members) {
@@ -144,6 +191,8 @@ void tell_down(const LayoutState& layout, const std::vector<NodeView>& nodes,
                             member.name)
               : fmt::format("if {0} is permanently lost: covey node remove {0}", member.name));
     }
+    if (node && !node->disk.empty())
+      describe_offline_disk(*node, has_new_disk(nodes, member.name), outage, problem);
     // The problems of its path say what to do then.
     if (const NodeView* relay = lost_relay_of(nodes, member.id))
       problem.means =
@@ -155,7 +204,8 @@ void tell_down(const LayoutState& layout, const std::vector<NodeView>& nodes,
       const auto heir = std::ranges::find(layout.next->members, member.name, &Member::name);
       problem.next.resize(std::min<size_t>(problem.next.size(), 1));
       if (up.contains(heir->id))
-        problem.next = {"a new node is replacing it; wait for the layout change to finish"};
+        problem.next = {fmt::format(
+            "a new {} is replacing it; wait for the layout change to finish", member_noun(nodes))};
     }
     if (!outage.no_quorum.empty() && is_seen_by_gateway(nodes)) problem.next = {};
     if (node && node->since_seen > Duration::zero())
@@ -173,16 +223,17 @@ void tell_behind(const std::vector<NodeView>& nodes, Health& health) {
     problem.kind = "catching-up", problem.severity = Severity::kBroken, problem.node = node.name;
     problem.what =
         node.partitions_behind == 0
-            ? fmt::format("node {} is still checking and fetching the blocks of {}", node.name,
+            ? fmt::format("{} is still checking and fetching the blocks of {}", node.title(),
                           human_count(node.gaps.unchecked.size(), "partition"))
-            : fmt::format("node {} was offline and is synchronizing {} with the other nodes{}",
-                          node.name, human_count(node.partitions_behind, "partition"),
+            : fmt::format("{} was offline and is synchronizing {} with the other {}s{}",
+                          node.title(), human_count(node.partitions_behind, "partition"),
+                          member_noun(nodes),
                           node.rows_behind > 0
                               ? " (" + human_count(node.rows_behind, "record") + " remaining)"
                               : "");
-    problem.over = "node " + node.name + " has caught up";
+    problem.over = node.title() + " has caught up";
     const std::string because = node.why_behind();
-    problem.means = because.empty() ? "do not stop another node yet"
+    problem.means = because.empty() ? caution_while_recovering(nodes)
                                     : "it is retrying after this error: " + because;
     health.problems.push_back(std::move(problem));
   }
@@ -193,15 +244,17 @@ void tell_lacking(const std::vector<NodeView>& nodes, Health& health) {
     if (!node.member || node.gaps.lacking.empty()) continue;
     Problem problem;
     problem.kind = "blocks-missing", problem.severity = Severity::kBroken, problem.node = node.name;
-    problem.what = fmt::format("node {} is missing blocks in {}", node.name,
+    problem.what = fmt::format("{} is missing blocks in {}", node.title(),
                                human_count(node.gaps.lacking.size(), "partition"));
-    problem.over = "node " + node.name + " is no longer missing blocks";
-    problem.means = "it is fetching them from the other nodes; do not stop another node yet";
+    problem.over = node.title() + " is no longer missing blocks";
+    problem.means = fmt::format("it is fetching them from the other {}s; {}", member_noun(nodes),
+                                caution_while_recovering(nodes));
     if (!node.gaps.error.empty()) problem.means += ". The last attempt failed: " + node.gaps.error;
     problem.next = {
         "check the progress: covey repair status",
         fmt::format("if one of its disks is missing, mount it, then on {}: systemctl restart covey",
                     node.name)};
+    if (!node.disk.empty()) problem.next.pop_back();
     health.problems.push_back(std::move(problem));
   }
 }
@@ -310,6 +363,15 @@ void tell_no_quorum(const std::vector<NodeView>& nodes, size_t down, const std::
                     "check the cluster on one of its members: covey status",
                     "if the members have new addresses, add one to `seeds` in covey.toml on this "
                     "gateway, then run: systemctl reload covey"};
+  if (is_one_machine(nodes)) {
+    if (unserved.no_requests) problem.means = "too few disks are online";
+    problem.next = {
+        "reconnect and mount the offline disks",
+        "in the meantime, to read the data on the remaining disks: covey recover --read-only",
+        "only if the disks are permanently lost, preview the data loss of a recovery: covey "
+        "recover " +
+            lost};
+  }
   if (down == 0) problem.next.clear();  // they answer, and say why they do not vote
   problem.refuses_reads = problem.refuses_writes = unserved.touches_buckets();
   health.problems.push_back(std::move(problem));
@@ -372,6 +434,10 @@ Health judge_health(const LayoutState* layout, const std::vector<NodeView>& node
     for (const Problem& problem : node.problems)
       health.problems.push_back(
           node.role == "gateway" && problem.elsewhere ? seen_from_afar(problem) : problem);
+  // Its advice to rename the candidate does not apply to a disk.
+  std::erase_if(health.problems, [&nodes](const Problem& problem) {
+    return problem.kind == "no-member" && has_new_disk(nodes, problem.node);
+  });
   conclude(facts, health);
   if (health.healthy && members < 3) {
     Problem problem;
@@ -380,6 +446,10 @@ Health judge_health(const LayoutState* layout, const std::vector<NodeView>& node
                                 : "both nodes must stay online";
     problem.next = {fmt::format("add {} to survive a failure: covey invite",
                                 members == 1 ? "two nodes" : "a third node")};
+    if (is_one_machine(nodes)) {
+      if (members == 2) problem.what = "both disks must stay online";
+      problem.next = {"to keep serving when a disk fails, run the store on three or more disks"};
+    }
     health.problems.push_back(std::move(problem));
   }
   return health;

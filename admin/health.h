@@ -62,6 +62,10 @@ struct NodeView {
   std::optional<std::vector<api::Path>> detours;
   // Of the node that looks, if the others may not know it: the gossip address that finds it.
   std::string seed;
+  // If it is a disk of the same machine as the node that looks: its directory, and why no member
+  // runs there.
+  std::string disk, disk_error;
+  std::string title() const { return disk.empty() ? "node " + name : name + " (" + disk + ")"; }
   bool reachable() const { return state == "alive" || state == "suspect"; }
   bool answers() const { return reachable() && !silent; }
   std::string why_behind() const { return behind_because.empty() ? gaps.error : behind_because; }
@@ -77,6 +81,12 @@ struct Health {
   std::vector<Problem> problems;  // as merged()
   Unserved unserved;              // for want of a quorum
 };
+
+// Whether all members are disks of one machine.
+bool is_one_machine(const std::vector<NodeView>& nodes);
+// "disk" or "node".
+const char* member_noun(const std::vector<NodeView>& nodes);
+const char* caution_while_recovering(const std::vector<NodeView>& nodes);
 
 // What the nodes know together, by bucket and key.
 LostObjects lost_objects(const std::vector<NodeView>& nodes);

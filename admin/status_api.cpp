@@ -40,7 +40,8 @@ api::Node describe_node(const NodeView& node, const NodeId& self) {
           .to_repair = node.to_repair,
           .arbiter = node.arbiter,
           .cache = node.cache,
-          .disk_reads = node.disk_reads};
+          .disk_reads = node.disk_reads,
+          .disk = node.disk.empty() ? std::nullopt : std::optional(node.disk)};
 }
 
 // What mends them, each step once: for programs that were written before problems had theirs.

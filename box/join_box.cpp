@@ -81,7 +81,8 @@ Result<Box> box_of(const NodeId& node, Kv& kv) {
 }
 
 Status refuse_renamed_clone(const Config& config, const NodeId& node, Kv& kv) {
-  if (config.seeds.empty()) return {};
+  // A single node gets seeds and a new name when it becomes the first disk of a set.
+  if (config.seeds.empty() || config.is_disk_of_set) return {};
   TRY(const std::optional<LayoutState> layout, load_layout(kv));
   if (!layout || !layout->has_only(node) || !layout->departed.empty() || !layout->lost.empty())
     return {};

@@ -15,6 +15,7 @@
 #include "box/admin_socket.h"
 #include "box/folders.h"
 #include "box/service.h"
+#include "config/disk_set.h"
 #include "peer/identity/private_file.h"
 #include "remote/client_connection.h"
 #include "s3gw/http/header_text.h"
@@ -27,6 +28,8 @@ constexpr size_t kAdminReplyBytesMax = 64 << 20;
 constexpr const char *kWrongUsage = "usage", *kWrongSettings = "settings", *kNoNode = "no node";
 
 std::string how_to_start(const Config& config) {
+  if (config.is_disk_of_set)
+    return "; if the store is running, this disk is offline, so specify another one with --config";
   if (!is_service(config.file))
     return "; start the node with `covey serve`, or specify its configuration file with --config";
   const Status disks = disks_mounted(config);
@@ -111,8 +114,18 @@ Result<std::string> ask_admin(const Config& config, const api::Route& route,
   return send_call(config, std::move(call), route.within_s);
 }
 
+// A range such as /data{1...4} stands for the first disk that responds.
+static Result<Config> load_responding_config(const std::string& file) {
+  const std::vector<std::string> disks = expand_ranges({file}).value_or(std::vector{file});
+  if (disks.size() == 1 || ::access(file.c_str(), F_OK) == 0) return load_config(file);
+  for (const std::string& disk : disks)
+    if (auto config = load_config(find_config(disk)); config && ask_node(*config, api::kGetBox))
+      return config;
+  return load_config(find_config(disks.front()));
+}
+
 Result<Config> Cli::config() const {
-  Result<Config> config = load_config(find_config(config_file));
+  Result<Config> config = load_responding_config(find_config(config_file));
   if (!config) config.error().detail = kWrongSettings;
   return config;
 }

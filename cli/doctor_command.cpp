@@ -55,8 +55,7 @@ void examine_secret_backup(const Config& config, Findings& findings) {
 Findings examine_all(const Cli& cli, const std::string& endpoint) {
   Findings findings;
   Notes settings("settings", findings);
-  const std::string file = find_config(cli.config_file);
-  auto config = load_config(file);
+  auto config = cli.config();
   if (!config) {
     const char* fix =
         config.is(ErrorCode::kDenied) ? "sudo covey doctor" : "correct the configuration file";
@@ -66,7 +65,7 @@ Findings examine_all(const Cli& cli, const std::string& endpoint) {
                      : fix);
     return findings;
   }
-  if (config->warnings.empty()) settings.fine(file);
+  if (config->warnings.empty()) settings.fine(config->file);
   for (const SettingWarning& one : config->warnings)
     settings.warning(one.message, "correct the configuration file");
   auto reply = ask_node(*config, api::kExamine);

@@ -243,6 +243,10 @@ Exit run_join(const Cli& cli, const SetupOptions& options, ServeNode serve) {
   TRY_STATUS(options.role.settings());
   std::error_code error;
   const Places places = places_for(cli, options);
+  if (const auto config = load_config(places.config); config && config->is_disk_of_set)
+    return usage_error(
+        "a store with several disks cannot join another cluster, but other machines can join it; "
+        "see docs/operate/several-disks.md");
   return std::filesystem::exists(places.config, error)
              ? join_old_box(places, options, *invitation, serve)
              : join_new_box(places, options, *invitation, serve);

@@ -22,7 +22,10 @@ std::string zone_cell(const api::Node& node) { return node.zone; }
 std::string version_cell(const api::Node& node) { return node.version; }
 
 std::string state_cell(const api::Node& node) {
-  std::string state = node.answers ? "online" : node.state == "left" ? "stopped" : "unreachable";
+  std::string state = node.answers           ? "online"
+                      : node.state == "left" ? "stopped"
+                      : node.disk            ? "offline"
+                                             : "unreachable";
   if (!node.answers && node.last_seen_ms >= 1000) state += " for " + human_span(node.last_seen_ms);
   if (node.role == "gateway") return state + ", gateway";
   if (node.arbiter) state += ", arbiter";
@@ -96,12 +99,19 @@ std::string table_of(const std::vector<NodeColumn>& columns, const std::vector<a
 
 }  // namespace
 
+bool are_disks(const std::vector<api::Node>& nodes) {
+  return std::ranges::any_of(nodes, [](const api::Node& node) { return node.disk.has_value(); }) &&
+         std::ranges::all_of(nodes,
+                             [](const api::Node& node) { return !node.member || node.disk; });
+}
+
 std::string node_table(const std::vector<api::Node>& nodes, const Screen& screen) {
   std::vector<NodeColumn> columns;
   const auto add = [&](const NodeColumn& column, size_t distinct_values_min) {
     if (distinct_values(column, nodes) >= distinct_values_min) columns.push_back(column);
   };
-  add({"NODE", name_cell}, 0);
+  add({are_disks(nodes) ? "DISK" : "NODE", name_cell}, 0);
+  add({"PATH", [](const api::Node& node) { return node.disk.value_or(""); }}, 1);
   add({"ZONE", zone_cell}, 2);
   add({"STATE", state_cell}, 0);
   add({"USED", used_cell}, 1);

@@ -3,16 +3,14 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <cstring>
 #include <filesystem>
 
 #include "box/admin_socket.h"
+#include "box/disk_survey.h"
 #include "cli/commands.h"
 #include "cli/minio_settings.h"
 #include "cli/print.h"
-#include "cli/serve_addresses.h"
-#include "cli/serve_environment.h"
-#include "cluster/members/member_file.h"
+#include "cli/serve_disks.h"
 #include "peer/identity/private_file.h"
 #include "peer/identity/sealed_secrets.h"
 #include "peer/identity/secrets.h"
@@ -22,23 +20,6 @@ namespace covey {
 namespace {
 
 constexpr int kSharedSecretWaitS = 120;
-
-struct ServeOptions {
-  std::vector<std::string> folders, buckets;
-  std::string address, console_address, certs_dir, config_dir, cluster_file;
-  bool as_minio = false;
-};
-
-bool is_there(const std::filesystem::path& path) { return ::access(path.c_str(), F_OK) == 0; }
-
-std::vector<std::filesystem::path> entries_of(const std::filesystem::path& folder) {
-  std::vector<std::filesystem::path> entries;
-  std::error_code error;
-  for (std::filesystem::directory_iterator at(folder, error), end; at != end; at.increment(error))
-    entries.push_back(at->path());
-  std::ranges::sort(entries);
-  return entries;
-}
 
 // Whether it has only subfolders and hidden files, such as .gitkeep.
 bool is_empty_folder(const std::filesystem::path& path) {
@@ -53,11 +34,8 @@ bool is_empty_folder(const std::filesystem::path& path) {
 }
 
 Status check_new_folder(const std::string& folder) {
-  if (is_there(folder + "/.minio.sys"))
-    return usage_error(folder +
-                       " contains MinIO data, which Covey cannot read. Nothing was changed. Start "
-                       "Covey in an empty directory while MinIO is running, then migrate the data "
-                       "with `covey import` (see docs/guide/migration.md)");
+  if (const Status usable = refuse_minio_data(folder); !usable)
+    return usage_error(usable.error().message);
   std::error_code error;
   std::filesystem::create_directories(folder, error);
   if (error)
@@ -124,109 +102,6 @@ Status share_secret(const std::string& shared, const Places& places) {
   return replace_private(shared, text);
 }
 
-// MinIO selects among the certificates in subdirectories by host name, and trusts those in CAs.
-void warn_of_unused_certificates(const std::filesystem::path& certs) {
-  for (const std::filesystem::path& entry : entries_of(certs)) {
-    const std::string name = entry.filename();
-    if (name.starts_with("..")) continue;  // Kubernetes keeps the mounted files themselves there
-    if (name == "CAs" && !entries_of(entry).empty())
-      fmt::print(stderr,
-                 "! the certificates in {} are not trusted. Pass them with --ca to the commands "
-                 "that connect to other servers, or set SSL_CERT_FILE\n",
-                 entry.string());
-    else if (is_there(entry / "public.crt"))
-      fmt::print(stderr,
-                 "! the certificate in {} is ignored because Covey uses one certificate for all "
-                 "host names; list all names in {}\n",
-                 entry.string(), (certs / "public.crt").string());
-  }
-}
-
-Status add_tls_settings(const ServeOptions& options, const Config& config,
-                        std::vector<SettingValue>& settings) {
-  std::string folder = options.certs_dir;
-  // MinIO of 2025 looks in --config-dir itself, and that of 2023 in its subfolder.
-  for (const std::string& place : {options.config_dir, options.config_dir + "/certs"})
-    if (folder.empty() && !options.config_dir.empty() && may_exist(place + "/public.crt"))
-      folder = place;
-  if (folder.empty() && options.as_minio && config.tls_certificate.empty())
-    folder = default_minio_certs();
-  if (folder.empty()) return {};
-  const std::filesystem::path certs = std::filesystem::absolute(folder);
-  warn_of_unused_certificates(certs);
-  if (!may_exist(certs / "public.crt")) {
-    fmt::print(stderr, "! {} contains no public.crt; the TLS settings are unchanged\n", folder);
-    return {};
-  }
-  for (const auto& [setting, name] :
-       {std::pair("tls_certificate", "public.crt"), std::pair("tls_key", "private.key")}) {
-    const std::string file = certs / name;
-    if (::access(file.c_str(), R_OK) != 0)
-      return usage_error(
-          fmt::format("cannot read {}: {}. HTTPS requires this file; make it readable by user {}, "
-                      "or specify another directory with --certs-dir",
-                      file, std::strerror(errno), ::geteuid()));
-    settings.emplace_back(setting, toml_text(file));
-  }
-  return {};
-}
-
-// Nodes that join by invitation get these through inherited_settings().
-std::vector<SettingValue> new_store_settings(const ServeOptions& options) {
-  if (!options.as_minio) return {{"any_region", "true"}};
-  return {{"any_region", "true"},
-          {"ignore_acls", "true"},
-          {"any_role", "true"},
-          {"cors_origins", toml_list({"*"})}};
-}
-
-// What the options and the environment ask for at this start.
-Result<std::vector<SettingValue>> wanted_settings(const ServeOptions& options,
-                                                  const ServeEnvironment& from,
-                                                  const Config& config) {
-  ServeAddresses given{options.address, options.console_address, config.file.empty()};
-  if (given.s3.empty()) given.s3 = from.address;
-  if (given.s3.empty() && options.as_minio && given.is_new) given.s3 = ":9000";
-  if (given.console.empty() || from.console_address == "off") given.console = from.console_address;
-  given.clustered =
-      from.bootstrap.joins || !from.bootstrap.shared_secret.empty() || !config.seeds.empty();
-  if (!given.is_new) {
-    const auto members = load_members(config.member_file());
-    given.clustered |= !members || members->size() > 1;
-  }
-  TRY(std::vector<SettingValue> settings, address_settings(config, given));
-  settings.insert(settings.end(), from.settings.begin(), from.settings.end());
-  TRY_STATUS(add_tls_settings(options, config, settings));
-  return settings;
-}
-
-// With COVEY_SETTINGS the file is written anew at each start, so that a setting goes when it is
-// taken out of the variable. What options and other variables ask for is added.
-Status write_given_settings(const ServeOptions& options, const ServeEnvironment& from,
-                            const Places& places) {
-  Result<Config> given = parse_config(*from.settings_text, "COVEY_SETTINGS");
-  if (!given) return usage_error(given.error().message);
-  given->file.clear();  // as for a new store
-  TRY(std::vector<SettingValue> settings, wanted_settings(options, from, *given));
-  TRY(const std::string before, read_settings(places.config));
-  std::vector<SettingValue> defaults = new_store_settings(options);
-  // A store keeps the defaults that it was created with, and gains none but any_region.
-  const std::vector<SettingValue> had = read_inherited_settings(before);
-  std::erase_if(defaults, [&had](const SettingValue& one) {
-    return one.first != "any_region" && std::ranges::count(had, one) == 0;
-  });
-  defaults = unset_in(*from.settings_text, defaults);
-  settings.insert(settings.begin(), defaults.begin(), defaults.end());
-  const SetupOptions& node = from.first_start;
-  if (!node.name.empty()) settings.emplace_back("name", toml_text(node.name));
-  if (!node.zone.empty()) settings.emplace_back("zone", toml_text(node.zone));
-  if (!node.seeds.empty()) settings.emplace_back("seeds", toml_list(node.seeds));
-  const auto text = with_settings(*from.settings_text + "\n", "COVEY_SETTINGS", settings);
-  if (!text) return usage_error(text.error().message);
-  if (before == *text) return {};
-  return replace_private(places.config, *text);
-}
-
 Status set_up_folder(const ServeOptions& options, const ServeEnvironment& from,
                      const Places& places) {
   SetupOptions setup = from.first_start;
@@ -267,7 +142,7 @@ Status add_buckets(const ServeOptions& options, ServeEnvironment& from) {
   if (bootstrap.joins && !from.has_peers && !options.buckets.empty())
     return usage_error(
         "--bucket cannot be used with COVEY_SEEDS; specify it on the first node of the cluster");
-  if (!options.as_minio) return {};
+  if (!options.as_minio || options.is_disk_set) return {};
   // Scripts for MinIO make a bucket with mkdir. In an existing store, other folders may be Covey's.
   const std::string& top = options.folders.front();
   const bool is_new = !is_there(top + "/covey.toml") && !is_there(top + "/meta");
@@ -278,21 +153,29 @@ Status add_buckets(const ServeOptions& options, ServeEnvironment& from) {
   return {};
 }
 
+Result<std::vector<std::string>> expand_folders(const std::vector<std::string>& given) {
+  for (const std::string& folder : given)
+    if (folder.empty() || folder.contains("://"))
+      return usage_error(
+          "specify directories on this machine, as in `covey server /data{1...4}`. To use several "
+          "machines, see COVEY_PEERS in docs/operate/one-command.md");
+  Result<std::vector<std::string>> folders = expand_ranges(given);
+  if (!folders) return usage_error(folders.error().message);
+  return folders;
+}
+
 Exit serve_folder(const Cli& cli, ServeOptions options, ServeNode serve) {
   TRY(ServeEnvironment from, read_serve_environment(options.as_minio));
+  const auto has_store = [](const std::string& dir) { return may_exist(dir + "/covey.toml"); };
   // As in MinIO, the variable overrides the command line. But an existing store is never abandoned.
   if (!from.volumes.empty() &&
-      (options.folders.empty() || !may_exist(options.folders.front() + "/covey.toml")))
+      std::ranges::none_of(expand_ranges(options.folders).value_or(options.folders), has_store))
     options.folders = from.volumes;
   if (options.folders.empty())
     return usage_error("specify a directory, as in `covey server /data`, or set MINIO_VOLUMES");
+  TRY(options.folders, expand_folders(options.folders));
   const std::string& folder = options.folders.front();
-  if (options.folders.size() > 1 || folder.empty() || folder.find("://") != std::string::npos ||
-      (folder.find('{') != std::string::npos && folder.find("...") != std::string::npos))
-    return usage_error(
-        "specify exactly one directory. You can list more disks under data_dirs in its covey.toml, "
-        "but they add no redundancy: a single node loses the objects on a failed disk. For "
-        "redundancy, use RAID or add nodes with `covey invite` or COVEY_SEEDS");
+  options.is_disk_set = options.folders.size() > 1 || is_there(folder + kDiskSetFile);
   if (!cli.config_file.empty())
     return usage_error("specify either a directory or --config, not both");
   from.bootstrap.as_minio = options.as_minio;
@@ -306,13 +189,16 @@ Exit serve_folder(const Cli& cli, ServeOptions options, ServeNode serve) {
   // Peers have one command line, and the first of them acts on it.
   if (!from.has_peers || !from.bootstrap.joins) from.bootstrap.cluster_file = options.cluster_file;
   from.bootstrap.json = cli.json;
+  if (options.is_disk_set) return serve_disks(options, from, serve);
   std::optional<OutputAside> story(std::in_place, cli.json);
   const Places places = places_for(cli, {.dir = folder});
   const Cli here{places.config};
   TRY_STATUS(is_there(places.config) ? update_folder(options, from, here)
                                      : set_up_folder(options, from, places));
   if (from.settings_text) {
-    TRY_STATUS(write_given_settings(options, from, places));
+    TRY(const std::string before, read_settings(places.config));
+    TRY(const std::string text, given_settings_text(options, from, before));
+    TRY_STATUS(text == before ? Status() : replace_private(places.config, text));
   }
   TRY(const Config config, here.config());
   TRY_STATUS(repair_secret_copy(from.bootstrap.shared_secret, config));
@@ -332,6 +218,10 @@ Exit run_serve(const Cli& cli, const ServeOptions& options, ServeNode serve) {
     return usage_error(
         "these options require a directory, as in `covey serve ./data --bucket photos`");
   TRY(const Config config, cli.config());
+  if (config.is_disk_of_set)
+    return usage_error(config.file +
+                       " belongs to a store with several disks; start it with all of its "
+                       "directories, as in `covey serve /data{1...4}`");
   const Bootstrap given{.joins = true, .cluster_file = options.cluster_file, .json = cli.json};
   return serve(config, given.json || !given.cluster_file.empty() ? &given : nullptr);
 }
@@ -366,7 +256,8 @@ void add_serve_commands(Command root, ServeNode serve_node) {
         .option("-S,--certs-dir", options.certs_dir,
                 "a directory containing public.crt and private.key for HTTPS");
     command.option("folder", options.folders,
-                   "a directory for configuration and data, initialized on first start");
+                   "a directory for configuration and data, initialized on first start; or one on "
+                   "each of several disks, as in /data{1...4}");
     if (as_minio)
       command
           .option("-C,--config-dir", options.config_dir,

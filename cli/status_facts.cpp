@@ -7,6 +7,7 @@
 #include "base/core/human.h"
 #include "base/core/limits.h"
 #include "base/core/text.h"
+#include "cli/node_table.h"
 
 namespace covey {
 namespace {
@@ -15,6 +16,10 @@ using StatusFacts = std::vector<StatusFact>;
 
 constexpr int64_t kCountsAgeShownMs = 5000;
 constexpr uint64_t kWorthCodingBytes = 64 * kMiB;  // a smaller saving is not worth a line
+
+const char* unit_of(const api::ClusterStatus& status) {
+  return are_disks(status.nodes) ? "disk" : "node";
+}
 
 // "1,204".
 std::string with_separators(uint64_t number) {
@@ -59,8 +64,8 @@ void add_capacity(const api::ClusterStatus& status, const api::Room& room, bool 
   // Partitions are spread evenly to a few percent only, so a small gain is none.
   if (!more || more->bytes <= room.bytes + room.bytes / 20) return;
   if (!verbose && room.free_bytes >= room.bytes / 3) return;
-  facts.push_back({"Capacity", fmt::format("adding a node with {}{} would increase the total to {}",
-                                           human_size(more->capacity_bytes),
+  facts.push_back({"Capacity", fmt::format("adding a {} with {}{} would increase the total to {}",
+                                           unit_of(status), human_size(more->capacity_bytes),
                                            more->zone.empty() ? "" : " in zone " + more->zone,
                                            human_size(more->bytes))});
 }
@@ -98,6 +103,7 @@ std::string redundancy_text(const api::ClusterStatus& status, const api::LayoutS
   std::string copies = copies_text(layout.copies, layout.object_copies);
   // Without this, a node of an earlier release would seem to report full redundancy.
   if (!status.healthy) return copies + " configured";
+  if (are_disks(status.nodes)) copies += " in one machine, whose loss would destroy all data";
   const auto few = std::ranges::find(status.problems, "few-nodes", &api::Problem::kind);
   if (few != status.problems.end() && !few->next.empty()) return copies + "; " + few->next.front();
   return status.zones.empty() ? copies : copies + "; " + zones_text(status.zones);
@@ -136,12 +142,12 @@ std::string arbiter_text(const api::Arbiter& arbiter) {
   return text;
 }
 
-void add_coding(const api::Coding& coding, StatusFacts& facts) {
+void add_coding(const api::Coding& coding, const char* unit, StatusFacts& facts) {
   const api::ErasureFigures& sums = coding.sums;
   const auto add = [&facts](std::string text) { facts.push_back({"Erasure", std::move(text)}); };
   if (sums.coded_bytes > 0)
-    add(fmt::format("{} erasure-coded, saving {}; losing two nodes would destroy up to {}",
-                    human_size(sums.coded_bytes), human_size(sums.freed_bytes),
+    add(fmt::format("{} erasure-coded, saving {}; losing two {}s would destroy up to {}",
+                    human_size(sums.coded_bytes), human_size(sums.freed_bytes), unit,
                     human_size(coding.two_boxes_bytes)));
   if (sums.to_free_bytes > 0)
     add("pending erasure coding will free " + human_size(sums.to_free_bytes));
@@ -151,8 +157,8 @@ void add_coding(const api::Coding& coding, StatusFacts& facts) {
   if (more >= kWorthCodingBytes)
     add(
         fmt::format("enabling erasure coding for all storage classes would free {}, but losing two "
-                    "nodes would then destroy up to {}; see `covey class --help`",
-                    human_size(more), human_size(coding.two_boxes_then_bytes)));
+                    "{}s would then destroy up to {}; see `covey class --help`",
+                    human_size(more), unit, human_size(coding.two_boxes_then_bytes)));
 }
 
 void add_tiers(const api::ClusterStatus& status, StatusFacts& facts) {
@@ -216,7 +222,7 @@ std::vector<StatusFact> status_facts(const api::ClusterStatus& status, bool verb
   if (status.change) add_layout_change(status, *status.change, facts);
   for (const api::Arbiter& arbiter : status.arbiters)
     facts.push_back({"Arbiter", arbiter_text(arbiter)});
-  add_coding(status.coding, facts);
+  add_coding(status.coding, unit_of(status), facts);
   add_tiers(status, facts);
   for (const api::Node& node : status.nodes)
     if (node.cache) facts.push_back({"Cache", cache_text(node.name, *node.cache)});

@@ -7,6 +7,8 @@
 
 namespace covey {
 
+class SupervisorLink;
+
 struct Bootstrap {
   bool joins = false;                  // another node sees to the root key and the buckets
   std::string access_key, secret_key;  // of the root; empty: a new store gets a key that is printed
@@ -17,6 +19,7 @@ struct Bootstrap {
   std::string shared_secret;                // a file that the nodes of a cluster share
   bool json = false;                        // what the node prints is JSON
   bool as_minio = false;                    // the command is `covey server`
+  SupervisorLink* supervisor = nullptr;     // of a member of a disk set
 };
 
 }  // namespace covey

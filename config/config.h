@@ -39,6 +39,7 @@ uint64_t usual_gateway_loops();
 struct Config {
   std::string file;  // the path of the settings file
   std::vector<SettingWarning> warnings;
+  bool is_disk_of_set = false;  // load_config() has applied the label (disk_set.h)
 
   std::string name;  // default: the host's name
   std::string zone = "default";

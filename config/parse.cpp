@@ -12,6 +12,7 @@
 #include "base/core/text.h"
 #include "base/os/interfaces.h"
 #include "base/os/saved_text.h"
+#include "config/disk_set.h"
 #include "config/meant.h"
 #include "config/memory_cap.h"
 #include "config/setting.h"
@@ -325,7 +326,13 @@ Result<std::string> read_settings(const std::string& path) {
 
 Result<Config> load_config(const std::string& path) {
   TRY(std::string text, read_settings(path));
-  return parse_existing_config(text, path);
+  TRY(Config config, parse_existing_config(text, path));
+  const std::string dir = std::filesystem::path(path).parent_path();
+  const Result<DiskLabel> label = load_disk_label(dir.empty() ? "." : dir);
+  if (label.is(ErrorCode::kNotFound)) return config;
+  if (!label) return std::unexpected(label.error());
+  TRY_STATUS(apply_disk_label(*label, config));
+  return config;
 }
 
 }  // namespace covey

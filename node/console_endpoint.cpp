@@ -17,13 +17,13 @@ static HttpLimits console_limits(HttpLimits limits) {
 }
 
 ConsoleEndpoint::ConsoleEndpoint(UvLoop& loop, const Config& config, S3Endpoint& s3, Admin& admin,
-                                 Peers& peers)
+                                 Peers& peers, const std::vector<int>& shared)
     : console_(s3.gateway(), s3.handler(), admin, peers, config.name),
       http_(loop, console_, console_limits(s3.limits())) {
   const std::optional<Address> address = console_address(config);
   if (!address) return;
   http_.set_clock(s3.gateway().runtime().clock);
-  const Status listens = listen(config, *address);
+  const Status listens = listen(config, *address, shared);
   if (listens) {
     if (has_word("0.0.0.0 ::", address->host) ||
         address->host == parse_listen(config.listen_s3)->host)
@@ -45,9 +45,11 @@ ConsoleEndpoint::ConsoleEndpoint(UvLoop& loop, const Config& config, S3Endpoint&
   problems_.push_back(std::move(problem));
 }
 
-Status ConsoleEndpoint::listen(const Config& config, const Address& address) {
+Status ConsoleEndpoint::listen(const Config& config, const Address& address,
+                               const std::vector<int>& shared) {
   TRY(auto tls, load_tls(config));
   http_.set_tls(std::move(tls));
+  if (!shared.empty()) return http_.listen_shared(shared);
   TRY_STATUS(http_.listen(address));
   if (const auto twin = ipv6_twin(config, address))
     (void)http_.listen(*twin);  // a box may lack IPv6

@@ -13,7 +13,9 @@ namespace covey {
 class ConsoleEndpoint {
  public:
   // Everything outlives it. Listens at once. If that fails, the node goes on without a console.
-  ConsoleEndpoint(UvLoop& loop, const Config& config, S3Endpoint& s3, Admin& admin, Peers& peers);
+  // `shared` sockets replace `console_listen`.
+  ConsoleEndpoint(UvLoop& loop, const Config& config, S3Endpoint& s3, Admin& admin, Peers& peers,
+                  const std::vector<int>& shared);
 
   // What is under way may finish until the deadline.
   Task<void> stop(TimePoint deadline) { return http_.stop(deadline); }
@@ -24,7 +26,7 @@ class ConsoleEndpoint {
   const std::vector<Problem>& problems() const { return problems_; }
 
  private:
-  Status listen(const Config& config, const Address& address);
+  Status listen(const Config& config, const Address& address, const std::vector<int>& shared);
 
   Console console_;
   HttpServer http_;

@@ -65,11 +65,12 @@ HttpLimits S3Endpoint::limits() const {
   return limits;
 }
 
-Status S3Endpoint::listen() {
+Status S3Endpoint::listen(const std::vector<int>& shared) {
   TRY(auto tls, load_tls(deps_.config));
   http_.set_tls(std::move(tls));
   http_.set_clock(deps_.runtime.clock);
   http_.spread(deps_.config.gateway_loops, prepare_signature);
+  if (!shared.empty()) return http_.listen_shared(shared);
   const Address address = *parse_listen(deps_.config.listen_s3);
   TRY_STATUS(http_.listen(address));
   if (const auto twin = ipv6_twin(deps_.config, address))

@@ -42,8 +42,8 @@ class S3Endpoint {
   // REQUIRES: stop() has completed.
   ~S3Endpoint();
 
-  // Errors: as HttpServer::listen and load_tls().
-  Status listen();
+  // `shared` sockets replace `s3_listen`. Errors: as HttpServer::listen and load_tls().
+  Status listen(const std::vector<int>& shared);
   // What is under way may finish until the deadline.
   Task<void> stop(TimePoint deadline);
 

@@ -65,7 +65,7 @@ int serve_node(const Config& settings, const Bootstrap* bootstrap) {
     fmt::print(stderr, "covey: {}\n", ready.error().message);
     return kExitFailed;
   }
-  log_to_stderr();
+  log_to_stderr(config.is_disk_of_set ? config.name : "");
   ignore_sigpipe();
   schedule_for_throughput();  // before there are other threads: they inherit it
   CHECK(sodium_init() >= 0);

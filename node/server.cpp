@@ -22,6 +22,7 @@
 #include "config/own_addresses.h"
 #include "doctor/examiner.h"
 #include "doctor/load_meter.h"
+#include "node/disk_member.h"
 #include "node/node_metrics.h"
 #include "node/node_views.h"
 #include "node/secret_backup.h"
@@ -52,6 +53,7 @@ Server::Server(Config config, const Bootstrap* bootstrap, UvLoop& loop, Pool& cp
     : settings_(std::move(config), cpu),
       config_(settings_.get()),
       bootstrap_(bootstrap),
+      supervisor_(bootstrap ? bootstrap->supervisor : nullptr),
       loop_(loop),
       clock_(loop),
       runtime_{loop, clock_, rng, cpu, disk},
@@ -277,7 +279,9 @@ Task<Status> Server::open_storage() {
 // What answers before S3 is served.
 void Server::open_admin() {
   auto nodes = [this] {
-    return node_views(gossip_.members(), *cluster_, *peers_, own_meta_, loop_.now());
+    auto views = node_views(gossip_.members(), *cluster_, *peers_, own_meta_, loop_.now());
+    if (supervisor_) add_disk_states(supervisor_->states(), views);
+    return views;
   };
   admin_ = std::make_unique<Admin>(clock_, *witness_, *cluster_, *audit_log_, config_.name, nodes,
                                    [this] { return cluster_->standing().retired(); });
@@ -335,6 +339,7 @@ void Server::open_admin() {
   });
   parts.on(api::kReload, [this]() -> Result<api::Reloaded> {
     TRY(const Reloaded done, reload());
+    if (supervisor_) supervisor_->request_reload();
     return api::Reloaded{done.taken, done.restart};
   });
 }
@@ -351,6 +356,31 @@ Status Server::start_admin() {
   return metrics_http_->listen(*parse_listen(config_.listen_admin));
 }
 
+Task<Status> Server::bootstrap_store() {
+  if (!bootstrap_) co_return Status();
+  if (supervisor_) {
+    const bool is_first = co_await wait_for_bootstrap_turn(*supervisor_, *cluster_, clock_, scope_);
+    has_founded_ = supervisor_->is_new();
+    if (!is_first) {
+      later_disk_ = {.joins = true, .access_key = bootstrap_->access_key};
+      bootstrap_ = &later_disk_;
+      co_await wait_for_peers();  // the first one may have deleted the previous root key
+      co_return Status();
+    }
+    auto enable_coding =
+        code_classes_by_default(*supervisor_, *cluster_, storage_->erasure().classes(),
+                                storage_->accounts().tables(), clock_, scope_);
+    // In a new store it precedes the cluster file. An existing one may lack a majority.
+    if (has_founded_)
+      co_await std::move(enable_coding);
+    else
+      scope_.spawn(std::move(enable_coding));
+  }
+  bootstrapper_.emplace(*bootstrap_, config_, clock_, scope_, storage_->accounts(),
+                        storage_->objects().store().buckets());
+  co_return co_await bootstrapper_->run();
+}
+
 Task<void> Server::serve_when_ready() {
   bool ready = false, told = false;
   while (!ready && !scope_.stop_requested()) {
@@ -363,13 +393,8 @@ Task<void> Server::serve_when_ready() {
   (void)co_await admin_->look();  // sets the clock: no request may be judged by a wrong one
   if (scope_.stop_requested()) co_return;
   open_s3();
-  Status serving;
-  if (bootstrap_) {
-    bootstrapper_.emplace(*bootstrap_, config_, clock_, scope_, storage_->accounts(),
-                          storage_->objects().store().buckets());
-    serving = co_await bootstrapper_->run();
-    if (scope_.stop_requested()) co_return;
-  }
+  Status serving = co_await bootstrap_store();
+  if (scope_.stop_requested()) co_return;
   user_names_.emplace(storage_->accounts().users(), storage_->accounts().iam());
   const ServerStage stage{
       storage_->object_stage(), admin_->registry(), bootstrap_, has_founded_, jobs_, scope_};
@@ -420,7 +445,8 @@ void Server::open_s3() {
 }
 
 Status Server::serve_s3() {
-  TRY_STATUS(s3_->listen());
+  const std::vector<int> none;
+  TRY_STATUS(s3_->listen(supervisor_ ? supervisor_->s3_sockets() : none));
   Buckets& buckets = storage_->objects().store().buckets();
   admin_->health().serve(storage_->objects().sizes(),
                          {.all = [&buckets](TimePoint deadline) { return buckets.all(deadline); },
@@ -430,7 +456,8 @@ Status Server::serve_s3() {
   jobs_.start(scope_, bucket_logs_->job());
   jobs_.start(scope_, request_log_->objects().job());
   if (external_keys_->has_service()) jobs_.start(scope_, external_keys_->job());
-  console_ = std::make_unique<ConsoleEndpoint>(loop_, config_, *s3_, *admin_, *witness_);
+  console_ = std::make_unique<ConsoleEndpoint>(loop_, config_, *s3_, *admin_, *witness_,
+                                               supervisor_ ? supervisor_->console_sockets() : none);
   activity_->serve(s3_->counters(), console_->port());
   log_info("serving S3 on {}", config_.listen_s3);
   if (bootstrapper_) bootstrapper_->greet(console_->port());
@@ -503,6 +530,7 @@ std::vector<Problem> Server::problems() const {
   if (has_descriptor_shortage()) all.push_back(descriptor_problem(node, descriptor_limit()));
   add(failing_jobs_.problems(node));
   add(ending_.problems());
+  if (supervisor_) add(disk_set_problems(supervisor_->states(), cluster_->layout().get()));
   add(vote_problems(node, witness_->start_check().waits(), witness_->start_check().recover_on()));
   add(own_meta_.problems());
   add(rebirth_problems(node, folders_.last_rebirth()));

@@ -70,6 +70,7 @@ class Server {
   Task<void> serve_when_ready();
   Task<void> wait_for_peers();
   void open_s3();
+  Task<Status> bootstrap_store();
   Status serve_s3();
 
   // What the parts ask of each other.
@@ -87,6 +88,7 @@ class Server {
   LiveConfig settings_;
   const Config& config_;  // of settings_
   const Bootstrap* bootstrap_;
+  SupervisorLink* supervisor_;  // null unless this node is a disk of a set
   UvLoop& loop_;
   ClusterClock clock_;
   Runtime runtime_;
@@ -126,6 +128,7 @@ class Server {
   std::unique_ptr<RequestLog> request_log_;
   std::unique_ptr<BucketLogs> bucket_logs_;
   std::unique_ptr<S3Endpoint> s3_;
+  Bootstrap later_disk_;  // bootstrap_ of a disk that is not the first to serve
   std::optional<Bootstrapper> bootstrapper_;
   std::unique_ptr<ConsoleEndpoint> console_;
   std::unique_ptr<HttpServer> admin_http_, metrics_http_;

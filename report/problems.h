@@ -24,6 +24,7 @@ inline constexpr const char* kOutdatedSecret = "outdated-secret";
 // Kinds that the headline looks for.
 inline constexpr const char* kDiskMissing = "disk-missing";
 inline constexpr const char* kDiskFailed = "disk-failed";
+inline constexpr const char* kSharedDevice = "shared-device";
 inline constexpr const char* kTooManyOpenFiles = "too-many-open-files";
 inline constexpr const char* kImportFailing = "import-failing";
 inline constexpr const char* kImportUnfinished = "import-unfinished";

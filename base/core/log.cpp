@@ -8,9 +8,9 @@
 
 namespace covey {
 
-void log_to_stderr() {
+void log_to_stderr(const std::string& name) {
   auto sink = std::make_shared<spdlog::sinks::stderr_color_sink_mt>();
-  spdlog::set_default_logger(std::make_shared<spdlog::logger>("", std::move(sink)));
+  spdlog::set_default_logger(std::make_shared<spdlog::logger>(name, std::move(sink)));
 }
 
 bool set_log_level(std::string_view name) {

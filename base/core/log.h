@@ -13,7 +13,8 @@ namespace covey {
 enum class LogLevel : int { kDebug = 1, kInfo = 2, kWarn = 3, kError = 4, kOff = 6 };
 
 // From now on lines go to standard error. Before this call they go to standard output.
-void log_to_stderr();
+// `name` marks the lines of one of several processes that share it.
+void log_to_stderr(const std::string& name = {});
 // "debug", "info", "warn", "error", "off"; anything else leaves the level unchanged and returns
 // false.
 bool set_log_level(std::string_view name);

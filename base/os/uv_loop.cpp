@@ -138,7 +138,9 @@ void UvLoop::drain() {
   }
 }
 
-TimePoint UvLoop::now() const { return {static_cast<int64_t>(uv_hrtime())}; }
+TimePoint steady_now() { return {static_cast<int64_t>(uv_hrtime())}; }
+
+TimePoint UvLoop::now() const { return steady_now(); }
 
 TimePoint UvLoop::since_boot() const {
   timespec ts;

@@ -110,4 +110,7 @@ T run_task(UvLoop& loop, Task<T> task) {
   return std::move(*out);
 }
 
+// UvLoop::now(), for a process that has no loop.
+TimePoint steady_now();
+
 }  // namespace covey

@@ -61,17 +61,24 @@ bool is_of_another_process(int fd) {
 
 }  // namespace
 
-Result<int> listen_on(const Address& address) {
-  const SocketName name = socket_name({widest_host(address.host), address.port});
+static Result<int> bound_socket(const Address& address, bool listens) {
+  const SocketName name = socket_name(address);
   const int fd = new_socket(name);
   if (fd < 0) return socket_error(errno);
   set_option(fd, SOL_SOCKET, SO_REUSEADDR, 1);
-  set_option(fd, IPPROTO_IPV6, IPV6_V6ONLY, 0);
-  if (::bind(fd, name.get(), name.size) == 0 && ::listen(fd, SOMAXCONN) == 0) return fd;
+  set_option(fd, IPPROTO_IPV6, IPV6_V6ONLY, listens ? 0 : 1);
+  if (::bind(fd, name.get(), name.size) == 0 && (!listens || ::listen(fd, SOMAXCONN) == 0))
+    return fd;
   const int error = errno;
   ::close(fd);
   return socket_error(error);
 }
+
+Result<int> listen_on(const Address& address) {
+  return bound_socket({widest_host(address.host), address.port}, true);
+}
+
+Result<int> bind_to(const Address& address) { return bound_socket(address, false); }
 
 uint16_t local_port(int fd) {
   sockaddr_storage name{};

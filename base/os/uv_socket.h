@@ -19,6 +19,9 @@ inline bool is_local(const Address& address) { return address.host.starts_with(k
 
 // Returns a listening descriptor. 0.0.0.0 takes IPv6, too. Any thread. Errors: kUnavailable.
 Result<int> listen_on(const Address& address);
+// Returns a descriptor that is bound, for one address family, but does not listen yet. Any thread.
+// Errors: kUnavailable.
+Result<int> bind_to(const Address& address);
 // The port of a bound socket. Any thread.
 uint16_t local_port(int fd);
 

@@ -399,6 +399,8 @@ export default {
   "All your files are available. Some copies are still being written.": "Ihre Dateien sind alle da. Einige Kopien werden noch geschrieben.",
   "The other nodes are serving your files, but older files now have only one copy. Bring {boxes} back online.":
     "Die anderen Boxen liefern Ihre Dateien, aber von älteren gibt es jetzt nur eine Kopie. Bringen Sie {boxes} zurück.",
+  "All your files are available, but some directories are on the same disk.": "Alle Dateien sind verfügbar, aber einige Verzeichnisse liegen auf derselben Festplatte.",
+  "Your files are protected against the loss of one disk, but not of this machine.": "Ihre Dateien sind gegen den Verlust einer Festplatte geschützt, aber nicht gegen den Verlust dieses Rechners.",
   "Your data is safe: every file is stored on {n} nodes.": "Ihre Daten sind sicher: Jede Datei liegt auf {n} Boxen.",
   "Do not shut down the source store: the import is not finished.": "Schalten Sie den alten Speicher nicht ab: Der Import ist nicht abgeschlossen.",
   "Go to the import": "Zum Import",

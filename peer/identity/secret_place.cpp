@@ -43,7 +43,10 @@ int fd_in(const std::string& from) {
 // What comes through a pipe can be read once, and is needed whenever the secrets change: it is kept
 // in memory, under the same number.
 Result<std::string> read_fd(int fd) {
-  if (::lseek(fd, 0, SEEK_SET) == 0) return read_up_to(fd, kKeyBytesMax);
+  // The members of a disk set share the descriptor, and with it the offset.
+  std::string stored(kKeyBytesMax, '\0');
+  if (const ssize_t size = ::pread(fd, stored.data(), stored.size(), 0); size >= 0)
+    return stored.substr(0, static_cast<size_t>(size));
   if (errno != ESPIPE)
     return fail(ErrorCode::kDenied,
                 fmt::format("secret_file_key is set to fd:{}, but that file descriptor is not "

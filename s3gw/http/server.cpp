@@ -14,6 +14,7 @@
 #include "base/async/beat.h"
 #include "base/core/log.h"
 #include "base/os/socket_path.h"
+#include "base/os/uv_socket.h"
 #include "s3gw/http/loop_thread.h"
 #include "s3gw/http/response.h"
 
@@ -100,12 +101,27 @@ Status HttpServer::listen(const Address& address) {
          : uv_ip4_addr(address.host.c_str(), address.port, reinterpret_cast<sockaddr_in*>(&at));
   if (parsed != 0)
     return fail(ErrorCode::kInvalid, address.str() + " is not a valid IP address and port");
+  return listen_tcp(address.str(), [&](uv_tcp_t* tcp) {
+    return uv_tcp_bind(tcp, reinterpret_cast<sockaddr*>(&at), v6 ? UV_TCP_IPV6ONLY : 0);
+  });
+}
+
+Status HttpServer::listen_shared(const std::vector<int>& sockets) {
+  for (const int socket : sockets) {
+    TRY_STATUS(listen_tcp("port " + std::to_string(local_port(socket)), [socket](uv_tcp_t* tcp) {
+      return uv_tcp_open(tcp, ::fcntl(socket, F_DUPFD_CLOEXEC, 0));
+    }));
+  }
+  return {};
+}
+
+Status HttpServer::listen_tcp(const std::string& name, const std::function<int(uv_tcp_t*)>& bind) {
   auto* tcp = new uv_tcp_t;
   uv_tcp_init(loop_.uv(), tcp);
   auto listener =
       std::unique_ptr<Listener>(new Listener{this, false, reinterpret_cast<uv_stream_t*>(tcp)});
   tcp->data = listener.get();
-  int bound = uv_tcp_bind(tcp, reinterpret_cast<sockaddr*>(&at), v6 ? UV_TCP_IPV6ONLY : 0);
+  int bound = bind(tcp);
   if (bound == 0) {
     bound = uv_listen(listener->handle, kBacklog, [](uv_stream_t* stream, int status) {
       auto& from = *static_cast<Listener*>(stream->data);
@@ -114,13 +130,11 @@ Status HttpServer::listen(const Address& address) {
   }
   if (bound != 0) {
     return fail(bound == UV_EADDRINUSE ? ErrorCode::kAlreadyExists : ErrorCode::kInvalid,
-                "cannot listen on " + address.str() + ": " + uv_strerror(bound));
+                "cannot listen on " + name + ": " + uv_strerror(bound));
   }
-  sockaddr_storage name{};
-  int size = sizeof name;
-  uv_tcp_getsockname(tcp, reinterpret_cast<sockaddr*>(&name), &size);
-  port_ = ntohs(v6 ? reinterpret_cast<sockaddr_in6*>(&name)->sin6_port
-                   : reinterpret_cast<sockaddr_in*>(&name)->sin_port);
+  uv_os_fd_t socket = -1;
+  uv_fileno(reinterpret_cast<uv_handle_t*>(tcp), &socket);
+  port_ = local_port(socket);
   listeners_.push_back(std::move(listener));
   if (ticker_ == 0) tick();
   return {};

@@ -27,6 +27,9 @@ class HttpServer {
   // Numeric address; port 0 takes a free one (see port()). Errors: kInvalid (bad address),
   // kAlreadyExists (in use).
   Status listen(const Address& address);
+  // Bound sockets that other processes may accept from, too. The caller keeps the descriptors.
+  // Errors: as above.
+  Status listen_shared(const std::vector<int>& sockets);
   // Replaces a socket file that nobody listens on; mode 0600.
   Status listen_unix(const std::string& path);
   uint16_t port() const { return port_; }
@@ -46,6 +49,7 @@ class HttpServer {
 
  private:
   struct Listener;
+  Status listen_tcp(const std::string& name, const std::function<int(uv_tcp_t*)>& bind);
   void accept(Listener& listener);
   void turn_away(int fd, std::string remote);
   void tick();

@@ -15,6 +15,10 @@ StorageProfile StorageClasses::profile_of(std::string_view name) const {
   return {words.find("coded") != words.npos, words.find("slow") != words.npos};
 }
 
+bool StorageClasses::is_set(std::string_view name) const {
+  return tables_.get(kClassTable, name).has_value();
+}
+
 StorageProfile StorageClasses::of_any() const {
   StorageProfile any;
   for (const std::string_view name : kStorageClasses) {

@@ -21,7 +21,8 @@ class StorageClasses {
 
   // An empty name means STANDARD.
   StorageProfile profile_of(std::string_view name) const;
-  StorageProfile of_any() const;  // what at least one class has
+  bool is_set(std::string_view name) const;  // set() was called for it
+  StorageProfile of_any() const;             // what at least one class has
   bool is_paused() const;
   void on_change(std::function<void()> watcher);
 

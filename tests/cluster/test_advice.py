@@ -29,8 +29,3 @@ def test_invite_on_loopback_says_what_to_change(tmp_path):
         assert "loopback" not in covey("--config", node.folder, "invite").stderr
         own, = json.loads(covey("--config", node.folder, "status", "--json").stdout)["nodes"]
         assert re.fullmatch(r".+:\d+", own["address"]) and not own["address"].startswith("0.0.0.0")
-
-
-def test_several_drives_are_not_promised_redundancy(tmp_path):
-    done = covey("server", tmp_path / "data{1...4}")
-    assert done.returncode == 2 and "add no redundancy" in done.stderr

@@ -27,6 +27,8 @@ function meaning() {
   if (!status.healthy) return t("The cluster has a problem. See below for what to do.");
   if (status.layout.copies === 1) return t("There is only one copy of your files. With three nodes, any one of them can fail.");
   if (!status.fully_replicated) return t("All your files are available. Some copies are still being written.");
+  if (status.problems.some(({ kind }) => kind === "shared-device")) return t("All your files are available, but some directories are on the same disk.");
+  if (members.every((box) => box.disk)) return t("Your files are protected against the loss of one disk, but not of this machine.");
   return t("Your data is safe: every file is stored on {n} nodes.", { n: status.layout.object_copies });
 }
 
