@@ -233,7 +233,6 @@ Status DiskStore::write_disk(size_t i, bool replace_edits) {
   if (!survey.has_secret) {
     TRY(secret, current_secret(config.secret_file_key));
   }
-  if (!survey.label) log_info("initializing {} as {}", dirs_[i], disk_name(label.number));
   TRY_STATUS(on_disk<void>(i, [=, dir = dirs_[i], survey = survey]() -> Status {
     if (!survey.label) {
       TRY_STATUS(create_disk_dir(dir));
@@ -251,6 +250,7 @@ Status DiskStore::write_disk(size_t i, bool replace_edits) {
     }
     return survey.label ? save_disk_label(dir, label) : Status();
   }));
+  if (!survey.label) log_info("initialized {} as {}", dirs_[i], disk_name(label.number));
   survey.has_secret = true;
   return {};
 }
@@ -261,6 +261,7 @@ void DiskStore::write_all(DiskSet next, const std::vector<uint32_t>& running, bo
   for (size_t i = 0; i < size(); ++i) {
     const DiskSurvey& survey = surveys_[i];
     if (!assignments_[i].error.empty() || (running[i] != 0 && has_lost(i, running[i]))) continue;
+    if (running[i] != 0 && !survey.settings) continue;  // an editor may be replacing the file
     if (survey.label && !survey.root_key.empty() && survey.root_key != survey.label->set.root_key)
       next.root_key = survey.root_key;
     // An adopted node needs its label before any other disk has one.

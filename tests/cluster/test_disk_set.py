@@ -12,6 +12,7 @@ from folder_node import ROOT
 from load import Load
 from local import served, wait_until
 from process import BINARY, ENDS_WITHIN_S, covey, set_lines
+from release import built, named
 from two_disks import MIB, kill_disk
 
 AS_MINIO = (BINARY, "server")
@@ -218,3 +219,24 @@ def test_a_single_directory_becomes_a_mirror_that_is_recovered(tmp_path):
         assert_readable(store, bodies)
         store.process.send_signal(signal.SIGINT)
         assert store.process.wait(ENDS_WITHIN_S) == 0
+
+
+@pytest.mark.long
+def test_a_store_of_the_last_release_is_extended_to_three_disks(tmp_path):
+    default = {"access_key": "minioadmin", "secret_key": "minioadmin"}
+    with DiskSet(tmp_path, 1) as store:
+        store.folder = str(store.dir(1))
+        store.start("--bucket", "data", env={}, command=(built(named("cae779d")["commit"]), "server"))
+        bodies = put(store, 20, **default) | put(store, 20, 2000, **default) | put(store, 2, 4 * MIB, **default)
+        store.stop()
+        store.use(3)
+        store.start(command=AS_MINIO)
+        assert_readable(store, bodies)
+        with pytest.raises(ClientError, match="InvalidAccessKeyId"):
+            served(store.client(**default).list_buckets)
+        store.wait_healthy()
+        store.wait_for_text("8.0 MiB erasure-coded")
+        store.dir(1).rename(tmp_path / "lost")
+        store.wait_for_text("degraded")
+        store.wait_healthy()
+        assert_readable(store, bodies)
