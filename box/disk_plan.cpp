@@ -101,23 +101,27 @@ std::vector<DiskAssignment> assign_disks(const std::vector<DiskSurvey>& surveys,
   return result;
 }
 
-Result<std::string> edited_settings(const std::vector<DiskSurvey>& surveys,
-                                    const std::vector<DiskAssignment>& assignments,
-                                    const DiskSet& set) {
-  const DiskSurvey* edited = nullptr;
+std::string take_edited_settings(const std::vector<DiskSurvey>& surveys, const DiskSet& set,
+                                 const std::function<Status(const std::string&)>& check,
+                                 std::vector<DiskAssignment>& assignments) {
+  std::string current = set.settings;
   for (size_t i = 0; i < surveys.size(); ++i) {
     const DiskSurvey& survey = surveys[i];
-    if (!assignments[i].error.empty() || !survey.label || !survey.settings ||
-        *survey.settings == survey.label->set.settings || *survey.settings == set.settings)
-      continue;
-    if (edited && edited->settings != survey.settings)
-      return fail(ErrorCode::kInvalid,
-                  fmt::format("{}/covey.toml and {}/covey.toml have different changes, but all "
-                              "disks share their settings; copy the correct file over the other",
-                              edited->place.path, survey.place.path));
-    edited = &survey;
+    if (!assignments[i].error.empty() || !survey.label || !survey.settings) continue;
+    const std::string &text = *survey.settings, &before = survey.label->set.settings;
+    if (text == before || text == current) continue;
+    const Status valid = check(text);
+    if (!valid)
+      assignments[i].error = valid.error().message;
+    else if (before != current)
+      assignments[i].error =
+          survey.place.path +
+          "/covey.toml and the settings of the other disks have different changes; delete this "
+          "file to restore the shared one, then repeat the change";
+    else
+      current = text;
   }
-  return edited ? *edited->settings : set.settings;
+  return current;
 }
 
 }  // namespace covey

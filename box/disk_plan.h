@@ -2,6 +2,7 @@
 // initialized. Pure.
 #pragma once
 
+#include <functional>
 #include <optional>
 #include <string>
 #include <vector>
@@ -22,10 +23,10 @@ Result<std::optional<DiskSet>> find_disk_set(const std::vector<DiskSurvey>& surv
 // One assignment for each survey. Updates the places in `set`, and adds new disks to it.
 std::vector<DiskAssignment> assign_disks(const std::vector<DiskSurvey>& surveys, DiskSet& set);
 
-// The shared settings, with the change that was made on one of the usable disks.
-// Errors: kInvalid (two disks have different changes).
-Result<std::string> edited_settings(const std::vector<DiskSurvey>& surveys,
-                                    const std::vector<DiskAssignment>& assignments,
-                                    const DiskSet& set);
+// The shared settings, with the change that was made on one of the usable disks. A disk gets an
+// error if `check` rejects its change, or if the change would undo another one.
+std::string take_edited_settings(const std::vector<DiskSurvey>& surveys, const DiskSet& set,
+                                 const std::function<Status(const std::string&)>& check,
+                                 std::vector<DiskAssignment>& assignments);
 
 }  // namespace covey

@@ -114,11 +114,13 @@ Status DiskStore::adopt_node(size_t i) {
   set_.settings = *survey.settings;
   set_.root_key = survey.root_key;
   survey.label = {set_, 1};
+  // The ports after a single node's may be taken, and its setup may have written an absolute path.
+  std::vector<SettingValue> defaults = {{"gossip_listen", toml_text(Config().listen_gossip)},
+                                        {"rpc_listen", toml_text(Config().listen_rpc)}};
   std::error_code error;
-  // The setup of a single node may have written this path as an absolute one.
-  if (std::filesystem::equivalent(config.secret_file, dirs_[i] + "/secret", error)) {
-    TRY(set_.settings, with_settings(set_.settings, config.file, {{"secret_file", "\"secret\""}}));
-  }
+  if (std::filesystem::equivalent(config.secret_file, dirs_[i] + "/secret", error))
+    defaults.emplace_back("secret_file", toml_text("secret"));
+  TRY(set_.settings, with_settings(set_.settings, config.file, defaults));
   survey.root_key.clear();  // so that it is written to its new place
   return {};
 }
@@ -144,6 +146,19 @@ Result<Config> DiskStore::check_settings(const DiskSet& set) const {
   return shared;
 }
 
+DiskSet DiskStore::plan() {
+  DiskSet next = set_;
+  assignments_ = assign_disks(surveys_, next);
+  const auto check = [&](const std::string& text) -> Status {
+    DiskSet changed = next;
+    changed.settings = text;
+    TRY_STATUS(check_settings(changed));
+    return {};
+  };
+  next.settings = take_edited_settings(surveys_, set_, check, assignments_);
+  return next;
+}
+
 Result<Config> DiskStore::open(const ChangeSettings& change_settings) {
   const std::vector<uint32_t> none(size());
   survey_all(none);
@@ -153,17 +168,16 @@ Result<Config> DiskStore::open(const ChangeSettings& change_settings) {
                 std::ranges::find_if(surveys_, &DiskSurvey::is_locked)->error + "; stop it first");
   TRY(const std::optional<DiskSet> found, find_disk_set(surveys_));
   if (found) set_ = *found;
+  is_stored_ = found.has_value();
   if (!found) {
     TRY_STATUS(begin_set());
   }
   const bool has_settings = found || !set_.disks.empty();
-  DiskSet next = set_;
-  assignments_ = assign_disks(surveys_, next);
+  DiskSet next = plan();
   // A directory that cannot be read might hold the store that the command line means.
   const bool needs_all = !found || !set_.is_created;
   for (const DiskAssignment& one : assignments_)
     if (needs_all && !one.error.empty()) return fail(ErrorCode::kInvalid, one.error);
-  TRY(next.settings, edited_settings(surveys_, assignments_, set_));
   next.first_port = std::max<uint16_t>(next.first_port, 1);
   TRY(Config config, check_settings(next));
   TRY(next.settings,
@@ -176,7 +190,7 @@ Result<Config> DiskStore::open(const ChangeSettings& change_settings) {
     TRY_STATUS(on_disk<void>(i, [dir = dirs_[i]] { return create_disk_dir(dir); }));
   }
   is_created_ = set_.is_created;
-  write_all(std::move(next), none, true);
+  write_all(std::move(next), none);
   for (const DiskAssignment& one : assignments_)
     if (needs_all && !one.error.empty()) return fail(ErrorCode::kIo, one.error);
   return config;
@@ -184,19 +198,7 @@ Result<Config> DiskStore::open(const ChangeSettings& change_settings) {
 
 void DiskStore::refresh(const std::vector<uint32_t>& running) {
   survey_all(running);
-  DiskSet next = set_;
-  assignments_ = assign_disks(surveys_, next);
-  const Result<std::string> settings = edited_settings(surveys_, assignments_, set_);
-  std::string error = settings ? "" : settings.error().message;
-  if (settings && *settings != set_.settings) {
-    next.settings = *settings;
-    if (const Result<Config> checked = check_settings(next); !checked)
-      error = checked.error().message;
-  }
-  if (!error.empty()) next.settings = set_.settings;
-  if (std::exchange(settings_error_, error) != error && !error.empty())
-    log_error("cannot copy the changed settings to the other disks: {}", error);
-  write_all(std::move(next), running, error.empty());
+  write_all(plan(), running);
 }
 
 // A disk that was absent during a forced rotation has an outdated secret, so the majority decides.
@@ -218,12 +220,10 @@ Result<SecretRing> DiskStore::current_secret(const std::string& key_source) {
 
 // After a crash, a shared file that differs from its label counts as an edit. Files therefore
 // precede a new label, except the first one, without which they would be another store's.
-Status DiskStore::write_disk(size_t i, bool replace_edits) {
+Status DiskStore::write_disk(size_t i) {
   DiskSurvey& survey = surveys_[i];
   const DiskLabel label{set_, assignments_[i].number};
-  const bool is_edited =
-      survey.label && survey.settings && *survey.settings != survey.label->set.settings;
-  const bool keeps_settings = survey.settings == set_.settings || (is_edited && !replace_edits);
+  const bool keeps_settings = survey.settings == set_.settings;
   if (survey.label == label && keeps_settings && survey.root_key == set_.root_key &&
       survey.has_secret)
     return {};
@@ -255,7 +255,7 @@ Status DiskStore::write_disk(size_t i, bool replace_edits) {
   return {};
 }
 
-void DiskStore::write_all(DiskSet next, const std::vector<uint32_t>& running, bool replace_edits) {
+void DiskStore::write_all(DiskSet next, const std::vector<uint32_t>& running) {
   next.is_created = is_created_;
   std::vector<size_t> order;
   for (size_t i = 0; i < size(); ++i) {
@@ -271,11 +271,15 @@ void DiskStore::write_all(DiskSet next, const std::vector<uint32_t>& running, bo
   set_ = std::move(next);
   std::vector<DiskPlace> places;
   for (const size_t i : order) {
-    const Status written = write_disk(i, replace_edits);
+    const Status written = write_disk(i);
     if (written) places.push_back(surveys_[i].place);
-    // A full disk still serves reads, and its member is needed for deletes.
-    if (!written && !(surveys_[i].label && surveys_[i].settings && surveys_[i].has_secret))
-      assignments_[i].error = written.error().message;
+    is_stored_ = is_stored_ || written;
+    // A full disk still serves reads and deletes, as long as its settings are current.
+    const DiskSurvey& survey = surveys_[i];
+    const bool can_serve =
+        is_stored_ && survey.label && survey.has_secret && survey.settings == set_.settings;
+    if (!written && !can_serve) assignments_[i].error = written.error().message;
+    if (!is_stored_) return;
   }
   if (std::exchange(remembered_, places) == places) return;
   if (const Status remembered = remember_places(places); !remembered)

@@ -49,8 +49,9 @@ class DiskStore {
   Status adopt_node(size_t i);
   Result<Config> check_settings(const DiskSet& set) const;
   Result<SecretRing> current_secret(const std::string& key_source);
-  Status write_disk(size_t i, bool replace_edits);
-  void write_all(DiskSet next, const std::vector<uint32_t>& running, bool replace_edits);
+  DiskSet plan();
+  Status write_disk(size_t i);
+  void write_all(DiskSet next, const std::vector<uint32_t>& running);
 
   std::vector<std::string> dirs_;
   std::vector<std::shared_ptr<std::atomic<bool>>> is_busy_;  // a thread still works on it
@@ -58,7 +59,7 @@ class DiskStore {
   std::vector<DiskAssignment> assignments_;
   DiskSet set_;
   bool is_created_ = false;
-  std::string settings_error_;         // the last one logged
+  bool is_stored_ = false;             // at least one disk has a label
   std::vector<DiskPlace> remembered_;  // the last ones given to remember_places()
 };
 

@@ -22,6 +22,7 @@ constexpr Duration kSurveyEvery = 2s;
 constexpr Duration kStartPollEvery = 20ms;
 constexpr Duration kMembersStopWithin = 50s;  // systemd allows 60 s
 constexpr Backoff kMemberRestart{1s, 60s};
+constexpr TimePoint kNoRestart{INT64_MAX};
 
 class DiskSupervisor {
  public:
@@ -85,6 +86,8 @@ void DiskSupervisor::reap(bool is_stopping) {
     member->exit = WIFSIGNALED(status)
                        ? fmt::format("its process was ended by signal {}", WTERMSIG(status))
                        : fmt::format("its process exited with status {}", WEXITSTATUS(status));
+    if (WIFEXITED(status) && WEXITSTATUS(status) == kExitNoRestart)
+      member->next_start = kNoRestart, member->exit = "it cannot serve, for the reason in the log";
     if (!is_stopping) log_warn("{} is offline: {}", disk_name(member->number), member->exit);
   }
 }
@@ -200,9 +203,10 @@ Status DiskSupervisor::run() {
     if (signal == SIGTERM || signal == SIGINT) break;
     reap(false);
     if (has_opened) has_served = true, store_.set_created();
-    if (!has_served && has_start_failed()) {
+    const auto stays_down = [](const Member& member) { return member.next_start == kNoRestart; };
+    if (has_served ? std::ranges::all_of(members_, stays_down) : has_start_failed()) {
       stop_members();
-      return fail(ErrorCode::kUnavailable, "the store could not start; see the errors above");
+      return fail(ErrorCode::kUnavailable, "the store cannot serve; see the errors above");
     }
     refresh();
     next_survey = steady_now() + kSurveyEvery;

@@ -9,6 +9,9 @@
 
 namespace covey {
 
+// A member that exits with this status is restarted only for another disk.
+inline constexpr int kExitNoRestart = 4;
+
 // Runs in the child process, and returns its exit status.
 using ServeMember = std::function<int(const Config&, const Bootstrap*)>;
 

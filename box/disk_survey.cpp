@@ -9,6 +9,7 @@
 
 #include <filesystem>
 
+#include "base/core/text.h"
 #include "base/os/blocking_files.h"
 #include "base/os/mounts.h"
 #include "box/mount_points.h"
@@ -46,13 +47,17 @@ Json remembered_places() {
 std::string drive_of(const std::string& dir, const Mount& mount) {
   namespace fs = std::filesystem;
   struct stat info{};
-  // Btrfs gives each subvolume a device number of its own.
-  const bool has_source = ::stat(mount.source.c_str(), &info) == 0 && S_ISBLK(info.st_mode);
-  if (!has_source) (void)::stat(dir.c_str(), &info);
-  const dev_t device = has_source ? info.st_rdev : info.st_dev;
-  const std::string number = fmt::format("{}:{}", major(device), minor(device));
+  (void)::stat(dir.c_str(), &info);
+  const std::string number = fmt::format("{}:{}", major(info.st_dev), minor(info.st_dev));
   std::error_code error;
   fs::path drive = fs::canonical("/sys/dev/block/" + number, error);
+  // Btrfs gives each subvolume a number of its own, and a container has no files in /dev.
+  const bool has_source = mount.source.starts_with("/dev/");
+  if (drive.empty() && has_source)
+    drive = fs::canonical(
+                "/sys/class/block" / fs::weakly_canonical(mount.source, error).filename() / "dev",
+                error)
+                .parent_path();
   while (!drive.empty()) {
     if (path_exists(drive / "partition")) return drive.parent_path().filename();
     std::vector<fs::path> lower;
@@ -61,7 +66,7 @@ std::string drive_of(const std::string& dir, const Mount& mount) {
     if (lower.size() != 1) return drive.filename();
     drive = fs::canonical(lower.front(), error);
   }
-  return number;
+  return has_source ? mount.source : number;
 }
 
 void locate_disk(const std::string& dir, DiskSurvey& survey) {
@@ -90,7 +95,9 @@ Status read_disk_files(const std::string& dir, DiskSurvey& survey) {
     TRY_STATUS(refuse_minio_data(dir));
   }
   Result<std::string> settings = read_settings(dir + "/covey.toml");
-  if (settings) survey.settings = std::move(*settings);
+  // An editor on a full disk, or a power cut, can leave an empty file. That is not an edit.
+  const bool is_wiped = survey.label && settings && trim(*settings, {"\0\n", 2}).empty();
+  if (settings && !is_wiped) survey.settings = std::move(*settings);
   if (!settings && !settings.is(ErrorCode::kNotFound)) return std::unexpected(settings.error());
   // A single node keeps this file with its metadata.
   survey.root_key = read_private(dir + (survey.label ? "" : "/meta") + kRootKeyFile).value_or("");
@@ -116,6 +123,8 @@ DiskSurvey survey_disk(const std::string& dir, bool test_lock) {
 bool looks_unmounted(const DiskPlace& before, const DiskPlace& now) {
   if (before.path == now.path && now.mount_point.size() < before.mount_point.size()) return true;
   const std::string &was = before.path_in_file_system, &is = now.path_in_file_system;
+  // The path of a Btrfs subvolume has nothing in common with that of its mount point.
+  if (before.path == now.path && !was.empty() && is != "/") return !was.ends_with(is);
   return !was.empty() && is.size() > was.size() && (was == "/" || is.ends_with(was));
 }
 

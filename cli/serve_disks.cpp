@@ -10,6 +10,8 @@
 namespace covey {
 namespace {
 
+static_assert(kExitNoRestart == kExitClone);
+
 Result<std::vector<std::string>> distinct_directories(const std::vector<std::string>& given) {
   namespace fs = std::filesystem;
   std::vector<std::string> dirs, resolved;

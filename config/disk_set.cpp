@@ -141,6 +141,7 @@ Status apply_disk_label(const DiskLabel& label, Config& config) {
   config.name = disk_name(label.number);
   if (config.zone == Config().zone) config.zone = label.set.zone;
   config.broadcast = false;
+  config.auto_layout = true;
   const uint32_t disks = std::max(label.set.listed_disks(), 1U);
   config.memory_cap_bytes = std::max(config.memory_cap_bytes / disks, kMemoryCapBytesMin);
   config.gateway_loops /= disks;

@@ -318,6 +318,8 @@ Result<std::string> read_settings(const std::string& path) {
                     "; run `covey init` to create it, or specify another file with --config");
   std::string text(kConfigBytesMax + 1, '\0');
   in.read(text.data(), static_cast<std::streamsize>(text.size()));
+  if (in.bad())
+    return fail(ErrorCode::kIo, fmt::format("cannot read {}: {}", path, std::strerror(errno)));
   text.resize(static_cast<size_t>(in.gcount()));
   if (text.size() > kConfigBytesMax)
     return fail(ErrorCode::kInvalid, path + " is larger than 256 KiB");

@@ -20,6 +20,12 @@ void Ending::fail() {
   stop_this_process();
 }
 
+void Ending::stand_aside(const std::string& why) {
+  log_error("stopping because this disk cannot serve: {}; see docs/operate/several-disks.md", why);
+  why_ = Why::kClone;
+  stop_this_process();
+}
+
 void Ending::make_way(const std::string& why) {
   log_error(
       "stopping because another process is running with this node's ID: {}. Stop the process that "

@@ -21,6 +21,9 @@ class Ending {
 
   // This node cannot serve.
   void fail();
+  // This member of a disk set cannot serve until an operator acts. It stops, because it would take
+  // its share of the shared port's connections.
+  void stand_aside(const std::string& why);
   // Another process runs under this node's id, and was accepted by the others.
   void make_way(const std::string& why);
   // This node's disk forgot something. `others`, by their gossip addresses, have it: they refill
@@ -29,7 +32,7 @@ class Ending {
   // The node is to go to another cluster, as `covey join` asks. Errors: kInvalid.
   Result<api::Empty> join(const api::JoinRequest& request);
 
-  // kClone: make_way() was called. To start this node again would only disturb the other process.
+  // kClone: make_way() or stand_aside() was called. A restart would only disturb other processes.
   enum class Why { kAsked, kFailed, kClone };
   Why why() const { return why_; }
   // The node is to be started again, under a new id.

@@ -149,12 +149,16 @@ def test_the_root_key_and_the_settings_depend_on_no_single_disk(tmp_path):
         with pytest.raises(ClientError, match="InvalidAccessKeyId"):
             served(store.client(**default).list_buckets)
         assert 'access_log = "all"' in (store.dir(2) / "covey.toml").read_text()
+        store.wait_healthy()
         store.stop()
 
-        for k, level in ((1, '"warn"'), (3, '"debug"')):
-            set_lines(store.dir(k) / "covey.toml", log_level=level)
-        status, said = store.refused()
-        assert status == 2 and "different changes" in said
+        (store.dir(1) / "covey.toml").write_text("")
+        (store.dir(3) / "covey.toml").write_text("damaged")
+        assert_readable(store.start(), bodies)
+        store.wait_for_text("d3/covey.toml:1")
+        assert 'access_log = "all"' in (store.dir(1) / "covey.toml").read_text()
+        (store.dir(3) / "covey.toml").unlink()
+        store.wait_healthy()
 
 
 @pytest.mark.extended
@@ -221,6 +225,38 @@ def test_a_single_directory_becomes_a_mirror_that_is_recovered(tmp_path):
         assert store.process.wait(ENDS_WITHIN_S) == 0
 
 
+@pytest.mark.extended
+def test_a_disk_with_an_outdated_secret_takes_no_connections(tmp_path):
+    with DiskSet(tmp_path, 3) as store:
+        store.start("--bucket", "data")
+        bodies = put(store, 2)
+        store.wait_healthy()
+        store.stop()
+        store.use(2)
+        store.start()
+        store.wait_for_text("it is not on the command line")
+        store.covey("secret", "rotate", "--force")
+        store.stop()
+        store.use(3)
+        store.start()
+        store.wait_for_text("it cannot serve")
+        for _ in range(10):
+            assert_readable(store, bodies)
+        store.dir(3).rename(tmp_path / "outdated")
+        store.wait_healthy()
+
+
+def test_a_store_that_cannot_be_extended_stays_as_it_is(tmp_path):
+    with DiskSet(tmp_path, 1) as store:
+        bodies = put(store.start("--bucket", "data"))
+        store.stop()
+        (store.dir(1) / "disk-set.json.new" / "obstacle").mkdir(parents=True)
+        store.use(3)
+        assert store.refused()[0] == 1 and not os.listdir(store.dir(2))
+        store.use(1)
+        assert_readable(store.start(), bodies)
+
+
 @pytest.mark.long
 def test_a_store_of_the_last_release_is_extended_to_three_disks(tmp_path):
     default = {"access_key": "minioadmin", "secret_key": "minioadmin"}
@@ -235,7 +271,7 @@ def test_a_store_of_the_last_release_is_extended_to_three_disks(tmp_path):
         with pytest.raises(ClientError, match="InvalidAccessKeyId"):
             served(store.client(**default).list_buckets)
         store.wait_healthy()
-        store.wait_for_text("8.0 MiB erasure-coded")
+        store.wait_for_text("MiB erasure-coded")
         store.dir(1).rename(tmp_path / "lost")
         store.wait_for_text("degraded")
         store.wait_healthy()

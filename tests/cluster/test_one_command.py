@@ -182,7 +182,7 @@ def test_certificates_in_subdirectories_are_reported(node, tmp_path):
 @pytest.mark.parametrize("options,env,word", [
     (("--bucket", "No_Name"), ROOT, "No_Name"), ((), ROOT | {"COVEY_SECRET_KEY": "short"}, "8 to 128"),
     ((), {"COVEY_ACCESS_KEY": "alone"}, "COVEY_SECRET_KEY"), ((), {"MINIO_ROOT_USER_FILE": "/no/such/file"}, "MINIO_ROOT_USER_FILE"),
-    (("--console-address", "nowhere"), ROOT, "--console-address"), (("/second/disk",), ROOT, "one directory"),
+    (("--console-address", "nowhere"), ROOT, "--console-address"), (("http://other/disk",), ROOT, "on this machine"),
     ((), {"COVEY_SEEDS": "127.0.0.1:1"}, "COVEY_CLUSTER_SECRET"), ((), {"MINIO_REGION": "no region"}, "region")])
 def test_bad_input_leaves_no_store(node, options, env, word):
     status, said = node.refused(*options, env=env)

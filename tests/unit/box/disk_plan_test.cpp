@@ -51,7 +51,10 @@ TEST_CASE_FIXTURE(ThreeDisks, "an unmounted disk is not initialized") {
   SUBCASE("on the machine") {}
   SUBCASE("in a container") { third.place = {"/d3", "/d3", "/mnt/usb3"}; }
   SUBCASE("at another path") { third = unmounted("/media/three"); }
-  SUBCASE("if it was a Btrfs subvolume") { set.disks[2].place.path_in_file_system = "/@data"; }
+  SUBCASE("if it was a Btrfs subvolume") {
+    set.disks[2].place.path_in_file_system = "/@data";
+    third.place = {"/d3", "/d3", "/mnt/usb3"};
+  }
   const DiskSet before = set;
   EXPECT(assign({disk("/d1", 1), disk("/d2", 2), third}) == "123!");
   EXPECT(set == before);
@@ -71,15 +74,25 @@ TEST_CASE_FIXTURE(ThreeDisks, "other stores and outdated copies are left alone")
   EXPECT(!find_disk_set({empty("/d1"), node}).value());
 }
 
-TEST_CASE_FIXTURE(ThreeDisks, "an edit on one disk is shared, but outdated settings are not") {
+TEST_CASE_FIXTURE(ThreeDisks, "an edit is shared unless it is invalid or would undo another") {
   std::vector surveys = {disk("/d1", 1), disk("/d2", 2), disk("/d3", 3)};
+  const auto shared = [&] {
+    const auto check = [](const std::string& text) {
+      return text == "invalid" ? Status(fail(ErrorCode::kInvalid, "syntax error")) : Status();
+    };
+    assign(surveys);
+    std::string text = take_edited_settings(surveys, set, check, assigned) + " ";
+    for (const DiskAssignment& one : assigned) text += one.error.empty() ? '.' : '!';
+    return text;
+  };
   surveys[0].settings = surveys[0].label->set.settings = "older";
-  assign(surveys);
-  EXPECT(edited_settings(surveys, assigned, set).value() == "old");
-  surveys[1].settings = "new";
-  EXPECT(edited_settings(surveys, assigned, set).value() == "new");
+  EXPECT(shared() == "old ...");
+  surveys[0].settings = "older, edited", surveys[1].settings = "invalid";
+  EXPECT(shared() == "old !!.");
+  surveys[1].settings = surveys[2].settings = "new";
+  EXPECT(shared() == "new !..");
   surveys[2].settings = "different";
-  EXPECT(edited_settings(surveys, assigned, set).is(ErrorCode::kInvalid));
+  EXPECT(shared() == "new !.!");
 }
 
 }  // namespace covey
