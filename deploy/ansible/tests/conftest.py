@@ -102,7 +102,8 @@ class Site:
         ca, cert = (os.path.join(self.folder, file) for file in ("ca", name))
         new = ["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1", "-nodes", "-days", "30"]
         if not os.path.exists(ca + ".crt"):
-            run(*new, "-subj", "/CN=A CA of our own", "-keyout", ca + ".key", "-out", ca + ".crt", stderr=subprocess.DEVNULL)
+            run(*new, "-subj", "/CN=A CA of our own", "-addext", "keyUsage=critical,keyCertSign",  # Python 3.13 and later require it
+                "-keyout", ca + ".key", "-out", ca + ".crt", stderr=subprocess.DEVNULL)
         run(*new, "-subj", f"/CN={name}", "-addext", f"subjectAltName=IP:{self.vip}", "-addext", "basicConstraints=critical,CA:false",
             "-CA", ca + ".crt", "-CAkey", ca + ".key", "-keyout", cert + ".key", "-out", cert + ".crt", stderr=subprocess.DEVNULL)
         return {"covey_tls_certificate": cert + ".crt", "covey_tls_key": cert + ".key", "covey_tls_ca": ca + ".crt"}
