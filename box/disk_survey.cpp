@@ -5,7 +5,6 @@
 #include <pwd.h>
 #include <sys/file.h>
 #include <sys/stat.h>
-#include <sys/sysmacros.h>
 
 #include <filesystem>
 
@@ -46,18 +45,8 @@ Json remembered_places() {
 // The drive below partitions, and below encrypted or logical volumes that have only one.
 std::string drive_of(const std::string& dir, const Mount& mount) {
   namespace fs = std::filesystem;
-  struct stat info{};
-  (void)::stat(dir.c_str(), &info);
-  const std::string number = fmt::format("{}:{}", major(info.st_dev), minor(info.st_dev));
   std::error_code error;
-  fs::path drive = fs::canonical("/sys/dev/block/" + number, error);
-  // Btrfs gives each subvolume a number of its own, and a container has no files in /dev.
-  const bool has_source = mount.source.starts_with("/dev/");
-  if (drive.empty() && has_source)
-    drive = fs::canonical(
-                "/sys/class/block" / fs::weakly_canonical(mount.source, error).filename() / "dev",
-                error)
-                .parent_path();
+  fs::path drive = fs::canonical(sysfs_device(mount, dir), error);
   while (!drive.empty()) {
     if (path_exists(drive / "partition")) return drive.parent_path().filename();
     std::vector<fs::path> lower;
@@ -66,7 +55,11 @@ std::string drive_of(const std::string& dir, const Mount& mount) {
     if (lower.size() != 1) return drive.filename();
     drive = fs::canonical(lower.front(), error);
   }
-  return has_source ? mount.source : number;
+  // In a container, Btrfs subvolumes of one volume may have only its name in common.
+  if (mount.source.starts_with("/dev/")) return mount.source;
+  struct stat info{};
+  (void)::stat(dir.c_str(), &info);
+  return std::to_string(info.st_dev);
 }
 
 void locate_disk(const std::string& dir, DiskSurvey& survey) {

@@ -4,7 +4,6 @@
 #include <fmt/format.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
-#include <sys/sysmacros.h>
 #include <unistd.h>
 #include <uv.h>
 
@@ -101,14 +100,6 @@ std::string copied_one(const std::vector<std::string>& paths) {
       if (copied_on_write(entry.path())) return entry.path();
   }
   return "";
-}
-
-fs::path sysfs_device(const Mount& mount, const std::string& folder) {
-  struct stat info{};
-  if (::stat(folder.c_str(), &info) == 0 && major(info.st_dev) != 0)
-    return fmt::format("/sys/dev/block/{}:{}", major(info.st_dev), minor(info.st_dev));
-  std::error_code error;  // Btrfs reports a device number of its own
-  return "/sys/class/block" / fs::weakly_canonical(mount.source, error).filename();
 }
 
 void disk(const Mount& mount, const std::string& folder, Notes& notes) {

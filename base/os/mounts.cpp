@@ -1,6 +1,7 @@
 #include "base/os/mounts.h"
 
 #include <sys/stat.h>
+#include <sys/sysmacros.h>
 
 #include <algorithm>
 #include <cstdlib>
@@ -92,6 +93,15 @@ std::string missing_mount(const std::string& path) {
   const bool other = is_below(mount_of(whole).point, wanted) && ::stat(whole.c_str(), &here) == 0 &&
                      ::stat("/", &root) == 0 && here.st_dev != root.st_dev;
   return other ? "" : wanted;
+}
+
+std::string sysfs_device(const Mount& mount, const std::string& folder) {
+  struct stat info{};
+  if (::stat(folder.c_str(), &info) == 0 && major(info.st_dev) != 0)
+    return "/sys/dev/block/" + std::to_string(major(info.st_dev)) + ":" +
+           std::to_string(minor(info.st_dev));
+  std::error_code error;  // Btrfs reports a device number of its own
+  return "/sys/class/block" / fs::weakly_canonical(mount.source, error).filename();
 }
 
 std::string standing(const std::string& path) {

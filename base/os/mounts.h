@@ -25,6 +25,9 @@ std::string wanted_mount(std::string_view table, const std::string& path);
 // The same, where nothing is mounted there now.
 std::string missing_mount(const std::string& path);
 
+// The directory in /sys of the block device below `folder`. It does not exist if there is none.
+std::string sysfs_device(const Mount& mount, const std::string& folder);
+
 // Of a folder or file that is not there yet: the folder in which it will be made, without links.
 std::string standing(const std::string& path);
 
