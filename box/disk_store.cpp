@@ -233,8 +233,10 @@ Status DiskStore::write_disk(size_t i) {
   if (!survey.has_secret) {
     TRY(secret, current_secret(config.secret_file_key));
   }
+  // An adopted node has a label only in memory, and must stay as it is if none can be written.
+  const bool is_first_label = !survey.label || !is_stored_;
   TRY_STATUS(on_disk<void>(i, [=, dir = dirs_[i], survey = survey]() -> Status {
-    if (!survey.label) {
+    if (is_first_label) {
       TRY_STATUS(create_disk_dir(dir));
       TRY_STATUS(save_disk_label(dir, label));
       ::unlink((dir + kAllowInitFile).c_str());
@@ -248,7 +250,7 @@ Status DiskStore::write_disk(size_t i) {
     if (survey.root_key != label.set.root_key) {
       TRY_STATUS(replace_private(dir + kRootKeyFile, label.set.root_key));
     }
-    return survey.label ? save_disk_label(dir, label) : Status();
+    return is_first_label ? Status() : save_disk_label(dir, label);
   }));
   if (!survey.label) log_info("initialized {} as {}", dirs_[i], disk_name(label.number));
   survey.has_secret = true;

@@ -22,6 +22,7 @@ constexpr Duration kSurveyEvery = 2s;
 constexpr Duration kStartPollEvery = 20ms;
 constexpr Duration kMembersStopWithin = 50s;  // systemd allows 60 s
 constexpr Backoff kMemberRestart{1s, 60s};
+constexpr Duration kRejectedRestartAfter = 10s;
 constexpr TimePoint kNoRestart{INT64_MAX};
 
 class DiskSupervisor {
@@ -46,6 +47,7 @@ class DiskSupervisor {
     uint32_t number = 0;  // of the disk that the process serves
     TimePoint started, next_start;
     uint32_t failures = 0;  // in a row
+    std::string device;     // as surveyed when the process started
     std::string exit, logged;
   };
 
@@ -90,6 +92,11 @@ void DiskSupervisor::reap(bool is_stopping) {
       member->next_start = kNoRestart, member->exit = "it cannot serve, for the reason in the log";
     if (!is_stopping) log_warn("{} is offline: {}", disk_name(member->number), member->exit);
   }
+  // Members with different secrets reject each other, so the right one may have left, too. Started
+  // together, those with the current secret find each other.
+  if (std::ranges::count(members_, kNoRestart, &Member::next_start) < 2) return;
+  for (Member& member : members_)
+    if (member.next_start == kNoRestart) member.next_start = steady_now() + kRejectedRestartAfter;
 }
 
 void DiskSupervisor::refresh() {
@@ -122,6 +129,7 @@ void DiskSupervisor::start_members() {
     if (pid == 0) run_member(i, parent);
     member.exit = pid > 0 ? "" : fmt::format("cannot start a process: {}", std::strerror(errno));
     member.pid = std::max(pid, 0), member.number = disk.number, member.started = steady_now();
+    member.device = store_.survey(i).device;
   }
 }
 
@@ -152,7 +160,7 @@ void DiskSupervisor::publish() {
     const DiskAssignment& disk = store_.assignment(i);
     states.push_back({.name = disk.number != 0 ? disk_name(disk.number) : "",
                       .path = store_.dir(i),
-                      .device = disk.error.empty() ? store_.survey(i).device : "",
+                      .device = members_[i].pid != 0 ? members_[i].device : "",
                       .error = disk.error.empty() ? members_[i].exit : disk.error});
   }
   const std::vector<DiskSet::Disk>& disks = store_.set().disks;
@@ -203,8 +211,7 @@ Status DiskSupervisor::run() {
     if (signal == SIGTERM || signal == SIGINT) break;
     reap(false);
     if (has_opened) has_served = true, store_.set_created();
-    const auto stays_down = [](const Member& member) { return member.next_start == kNoRestart; };
-    if (has_served ? std::ranges::all_of(members_, stays_down) : has_start_failed()) {
+    if (!has_served && has_start_failed()) {
       stop_members();
       return fail(ErrorCode::kUnavailable, "the store cannot serve; see the errors above");
     }

@@ -9,7 +9,8 @@
 
 namespace covey {
 
-// A member that exits with this status is restarted only for another disk.
+// A member that exits with this status stays down until its disk is replaced, or until a second
+// member does the same.
 inline constexpr int kExitNoRestart = 4;
 
 // Runs in the child process, and returns its exit status.

@@ -504,11 +504,12 @@ Job Server::health_job() {
 Task<Status> Server::look() {
   secret_inquiry_->ask();
   cluster_secrets_->for_gateways().look(known_->seeds());
-  if (supervisor_ && !cluster_->standing().retired().empty())
-    ending_.stand_aside(cluster_->standing().retired());
-  for (const Problem& problem : secret_inquiry_->problems(config_.name))
-    if (supervisor_ && problem.kind == kOutdatedSecret && problem.node == config_.name)
-      ending_.stand_aside(problem.what);
+  if (supervisor_) {
+    std::string rejection = cluster_->standing().retired();
+    for (const Problem& problem : secret_inquiry_->problems(config_.name))
+      if (problem.kind == kOutdatedSecret && problem.node == config_.name) rejection = problem.what;
+    if (!rejection.empty()) ending_.stand_aside(rejection);
+  }
   co_await read_only_->look();
   const auto members = cluster_->roster().members();
   auto is_up = [this](const MemberStatus& one) { return cluster_->alive(one.member.id); };

@@ -4,8 +4,8 @@
 //
 // A node that hears nobody asks the addresses it knows whether they have its secret
 // (secret_question() in peer/identity/invitation.h). The answers are not sealed, so they are
-// believed only where there is nothing better, and nothing but what people are told depends on
-// them.
+// believed only where there is nothing better, and no stored data depends on them. They decide
+// what people are told, and whether a member of a disk set stops (Ending::stand_aside).
 #pragma once
 
 #include <map>

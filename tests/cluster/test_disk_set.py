@@ -1,6 +1,7 @@
 """One machine with several disks: `covey server /data{1...4}`."""
 import json
 import os
+import re
 import shutil
 import signal
 import socket
@@ -50,6 +51,12 @@ def test_a_new_store_is_redundant_from_its_first_request(tmp_path):
         text = store.status_text()
         assert text.startswith("healthy: 3 disks in one machine, but some disks share a device")
         assert "tolerates" not in text and "node" not in text.replace(str(tmp_path), "").split("warning:")[0].lower()
+        for k in (1, 2):
+            (store.dir(k) / "covey.toml").write_text("damaged")
+        wait_until("the supervisor rejects both files", lambda: len(re.findall(r"\d\] \[error\] \S+/covey.toml:1", store.said())) == 2)
+        set_lines(store.dir(3) / "covey.toml", log_level='"info"')
+        wait_until("the supervisor has gone on", lambda: 'log_level = \\"info\\"\\n"' in (store.dir(3) / "disk-set.json").read_text())
+        assert store.status()["summary"].startswith("healthy: 3 disks in one machine, but some disks share a device")
         members = store.members()
         store.stop()
         assert not any(os.path.exists(f"/proc/{pid}") for pid in members)
@@ -238,8 +245,18 @@ def test_a_disk_with_an_outdated_secret_takes_no_connections(tmp_path):
         store.covey("secret", "rotate", "--force")
         store.stop()
         store.use(3)
+        # disk1 restarts beside only the outdated disk, so either may conclude that its secret is wrong.
+        (store.dir(3) / "covey.toml").write_text("damaged")
         store.start()
-        store.wait_for_text("it cannot serve")
+        (store.dir(2) / "covey.toml").write_text("damaged in another way")
+        wait_until("disk2 will not be restarted", lambda: re.search(r"\d\] \[error\] \S+/d2/covey.toml:1", store.said()))
+        for pid in store.members():
+            os.kill(pid, signal.SIGKILL)
+        (store.dir(3) / "covey.toml").unlink()
+        wait_until("a member stops", lambda: "is offline: it cannot serve" in store.said())
+        (store.dir(2) / "covey.toml").unlink()
+        wait_until("only the outdated disk is down", lambda: [node["answers"] for node in store.status().get("nodes", [])] == [True, True, False] and
+                   "it cannot serve" in store.status_text())
         for _ in range(10):
             assert_readable(store, bodies)
         store.dir(3).rename(tmp_path / "outdated")
@@ -251,8 +268,10 @@ def test_a_store_that_cannot_be_extended_stays_as_it_is(tmp_path):
         bodies = put(store.start("--bucket", "data"))
         store.stop()
         (store.dir(1) / "disk-set.json.new" / "obstacle").mkdir(parents=True)
+        settings = (store.dir(1) / "covey.toml").read_text()
         store.use(3)
         assert store.refused()[0] == 1 and not os.listdir(store.dir(2))
+        assert (store.dir(1) / "covey.toml").read_text() == settings
         store.use(1)
         assert_readable(store.start(), bodies)
 
@@ -271,7 +290,8 @@ def test_a_store_of_the_last_release_is_extended_to_three_disks(tmp_path):
         with pytest.raises(ClientError, match="InvalidAccessKeyId"):
             served(store.client(**default).list_buckets)
         store.wait_healthy()
-        store.wait_for_text("MiB erasure-coded")
+        # The figure counts stored bytes, which slightly exceed the objects' 8 MiB.
+        wait_until("both large objects are erasure-coded", lambda: 8 * MIB <= store.status()["coding"]["coded_bytes"] < 8.25 * MIB)
         store.dir(1).rename(tmp_path / "lost")
         store.wait_for_text("degraded")
         store.wait_healthy()
