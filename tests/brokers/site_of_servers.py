@@ -22,8 +22,15 @@ def certificate(name, key, signer, host=None):
     now, day = datetime.datetime.now(datetime.timezone.utc), datetime.timedelta(days=1)
     made = x509.CertificateBuilder(named("authority"), named(name), key.public_key(), x509.random_serial_number(), now - day, now + day)
     made = made.add_extension(x509.BasicConstraints(ca=host is None, path_length=None), critical=True)
+    # Python's strict verification requires the key identifiers, and a key usage of an authority.
+    made = made.add_extension(x509.SubjectKeyIdentifier.from_public_key(key.public_key()), critical=False)
+    made = made.add_extension(x509.AuthorityKeyIdentifier.from_issuer_public_key(signer.public_key()), critical=False)
     if host:
         made = made.add_extension(x509.SubjectAlternativeName([x509.IPAddress(ipaddress.ip_address(host))]), critical=False)
+    else:
+        usage = x509.KeyUsage(digital_signature=False, content_commitment=False, key_encipherment=False, data_encipherment=False,
+                              key_agreement=False, key_cert_sign=True, crl_sign=False, encipher_only=False, decipher_only=False)
+        made = made.add_extension(usage, critical=True)
     return made.sign(signer, hashes.SHA256()).public_bytes(serialization.Encoding.PEM).decode()
 
 
