@@ -36,6 +36,7 @@ api::ClassList ClassesApi::list() const {
   api::ClassList all{.paused = classes_.is_paused(),
                      .copies = core_.topology.layout()->current.copies};
   all.has_arbiter = block_copies(core_.topology.layout()->current) < all.copies;
+  all.code = core_.topology.layout()->current.tolerance == 2 ? "3+2" : "2+1";
   for (const std::string_view name : kStorageClasses) {
     const StorageProfile profile = classes_.profile_of(name);
     all.classes.push_back({std::string(name), profile.coded, profile.slow});

@@ -109,6 +109,8 @@ std::string good_news(const HealthFacts& facts, const Health& health) {
     tolerance = fmt::format("{} of which must stay online", needed);
   else if (first_of_kind(health, kSharedDevice))
     tolerance = "but some disks share a device";
+  else if (health.tolerates_two)
+    tolerance = are_disks ? "tolerates 2 disk failures" : "tolerates 2 failures";
   const std::string news =
       fmt::format("healthy: {}{}, {}", human_count(members, member_noun(facts.nodes)),
                   are_disks ? " in one machine" : "", tolerance);
@@ -122,6 +124,8 @@ void conclude(const HealthFacts& facts, Health& health) {
   health.healthy = count_of(health, Severity::kBroken) == 0;
   health.serves_all = !refusal_of(health) && facts.outage.no_blocks.empty();
   health.fully_replicated = health.healthy;
+  health.tolerates_two = health.healthy && !first_of_kind(health, kSharedDevice) &&
+                         any_two_may_fail(facts.layout, facts.nodes, facts.buckets);
   for (const char* kind : {"copies-owed", "blocks-to-repair", "rows-wait", kImportUnfinished})
     if (first_of_kind(health, kind)) health.fully_replicated = false;
   if (health.unserved.touches_buckets())

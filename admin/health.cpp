@@ -180,10 +180,12 @@ void tell_down(const LayoutState& layout, const std::vector<NodeView>& nodes,
     if (!outage.any()) problem.means = "the other nodes are serving all data";
     // Without a quorum nobody can take it out, and where blocks are lacking it may have the last.
     if (outage.no_quorum.empty() && outage.no_blocks.empty()) {
-      // An arbiter would have to take all objects of its last but one data node.
-      const bool needs_heir = !member.arbiter &&
-                              block_copies(layout.current) < layout.current.copies &&
-                              data_members(layout.current.members).size() == kCopiesBesideArbiter;
+      // An arbiter would have to take all objects of its last but one data node, and four nodes
+      // cannot tolerate two failures.
+      const Layout& current = layout.current;
+      const bool needs_heir = (!member.arbiter && block_copies(current) < current.copies &&
+                               data_members(current.members).size() == kCopiesBesideArbiter) ||
+                              (current.tolerance == 2 && current.members.size() == kCopiesMax);
       problem.next.push_back(
           needs_heir
               ? fmt::format("if {0} is permanently lost, run `covey invite`, then on a new "

@@ -77,7 +77,8 @@ struct Health {
   bool healthy = false;           // nothing is broken
   bool serves_all = false;        // no request is refused, and no object may be unreadable
   bool fully_replicated = false;  // healthy, and every object has all its copies in this cluster
-  std::string summary;            // "healthy: any one of 3 nodes may fail"
+  bool tolerates_two = false;     // healthy, and any two members may fail
+  std::string summary;            // "healthy: 3 nodes, tolerates 1 failure"
   std::vector<Problem> problems;  // as merged()
   Unserved unserved;              // for want of a quorum
 };

@@ -95,17 +95,21 @@ std::vector<api::ZoneVerdict> HealthWatch::zones(const std::vector<NodeView>& no
   return judge_zones(*topology_.layout(), nodes, buckets ? &*buckets : nullptr);
 }
 
-Departure HealthWatch::judge_departure_of(const NodeId& box,
+Departure HealthWatch::judge_departure_of(const std::vector<NodeId>& gone,
                                           const std::vector<NodeView>& nodes) const {
   const BucketList buckets = available_buckets();
-  return judge_departure(*topology_.layout(), nodes, box, buckets ? &*buckets : nullptr);
+  return judge_departures(*topology_.layout(), nodes, gone, buckets ? &*buckets : nullptr);
 }
 
-Task<Departure> HealthWatch::departure_of(NodeId box) {
-  const std::vector<NodeView> nodes = co_await view_.collect_sampled(box);
-  Departure departure = judge_departure_of(box, nodes);
+Task<Departure> HealthWatch::departure_of(NodeId box, std::optional<NodeId> second) {
+  std::vector<NodeId> gone(1, box);
+  if (second) gone.push_back(*second);
+  // Disks are sampled only for the departure of a member.
+  const NodeId member = topology_.layout()->current.find(box) ? box : gone.back();
+  const std::vector<NodeView> nodes = co_await view_.collect_sampled(member);
+  Departure departure = judge_departure_of(gone, nodes);
   for (const NodeView& node : nodes) {
-    if (!node.member || !node.answers() || node.id == box) continue;
+    if (!node.member || !node.answers() || has_node(gone, node.id)) continue;
     departure.others.push_back({node.name, node.disk_reads && node.sample_error.empty(),
                                 node.disk_reads.value_or(api::DiskReads()).scrubbed_ago_ms});
   }
@@ -120,7 +124,7 @@ bool HealthWatch::can_spare_this_node(const std::vector<NodeView>& nodes) const 
   };
   return layout && std::ranges::none_of(nodes, is_unchecked) &&
          outage_of(*layout, serving_nodes(nodes)).no_quorum.empty() &&
-         !judge_departure_of(topology_.self(), nodes).breaks_something();
+         !judge_departure_of({topology_.self()}, nodes).breaks_something();
 }
 
 // The last look is enough for a refusal, which then wakes no disk.

@@ -51,7 +51,7 @@ class HealthWatch {
   // REQUIRES: there is a layout.
   std::vector<api::ZoneVerdict> zones(const std::vector<NodeView>& nodes) const;
   // Asks all nodes now, and has the other members sample their disks. REQUIRES: there is a layout.
-  Task<Departure> departure_of(NodeId box);
+  Task<Departure> departure_of(NodeId box, std::optional<NodeId> second = {});
   // Fills in since when the problems are there.
   void date(std::vector<Problem>& problems) { problems_.date(problems, clock_.wall_now()); }
   std::string retired() const { return retired_(); }
@@ -76,7 +76,8 @@ class HealthWatch {
   // The last look() is too old to support a claim, for example because a disk blocks its job.
   bool is_outdated() const;
   HttpResponse answer_of_this_node(std::string_view what, bool in_detail) const;
-  Departure judge_departure_of(const NodeId& box, const std::vector<NodeView>& nodes) const;
+  Departure judge_departure_of(const std::vector<NodeId>& gone,
+                               const std::vector<NodeView>& nodes) const;
   bool can_spare_this_node(const std::vector<NodeView>& nodes) const;
   Task<bool> confirm_spare();
   bool is_voting_member() const;

@@ -22,7 +22,8 @@ api::Layout describe_layout(const Layout& layout) {
                     .copies = layout.copies,
                     .bucket_copies = layout.replicas(buckets_partition(layout.partitions())).size(),
                     .partitions = layout.partitions(),
-                    .object_copies = block_copies(layout)};
+                    .object_copies = block_copies(layout),
+                    .tolerate = layout.tolerance};
   for (const Member& member : layout.members)
     shown.members.push_back(
         {member.id.hex(), member.name, member.zone, member.capacity_bytes, 0, 0, member.arbiter});
@@ -32,6 +33,12 @@ api::Layout describe_layout(const Layout& layout) {
       ++member.partitions, member.first_in += i == 0;
     }
   return shown;
+}
+
+LayoutEdit edit_of(const api::LayoutEdit& request) {
+  LayoutEdit edit{request.remove, request.add, request.accepted};
+  if (request.tolerate != 0) edit.tolerance = request.tolerate;
+  return edit;
 }
 
 std::string encode_health(const PartitionHealth& health) {
@@ -94,8 +101,7 @@ Result<api::LayoutState> LayoutAdmin::show() const {
 }
 
 Task<Result<api::LayoutApplied>> LayoutAdmin::apply(api::LayoutEdit request) {
-  LayoutEdit edit{request.remove, request.add, request.accepted};
-  CO_TRY_STATUS(co_await cluster_.planner().apply(std::move(edit)));
+  CO_TRY_STATUS(co_await cluster_.planner().apply(edit_of(request)));
   co_return api::LayoutApplied{.started = true};
 }
 
@@ -129,12 +135,11 @@ Task<Result<api::LayoutPlan>> LayoutAdmin::plan(api::LayoutEdit request) {
     CO_TRY(NamedNode node, co_await find_patiently(name, Meant::kNoMember));
     shown.add.push_back({node.id.hex(), node.name});
   }
-  LayoutEdit edit{request.remove, request.add, request.accepted};
-  CO_TRY(const LayoutPlan plan, co_await cluster_.planner().plan(std::move(edit)));
+  CO_TRY(const LayoutPlan plan, co_await cluster_.planner().plan(edit_of(request)));
   shown.what = plan.what, shown.problems = plan.problems, shown.dangers = plan.dangers;
   shown.copies = plan.joint.next->copies;
   shown.partition_copies_to_move = plan.moves, shown.bytes_to_move = plan.bytes;
-  for (const LayoutPlan::Node& node : plan.nodes)
+  for (const PlannedMoves& node : plan.nodes)
     shown.nodes.push_back({node.name, node.in, node.out, node.in_bytes, node.out_bytes});
   co_return shown;
 }
@@ -247,15 +252,16 @@ Task<void> LayoutAdmin::ask(NodeId node, std::vector<Asked>& answers) {
 
 namespace {
 
-api::WithoutMember without(const LayoutState& state, const NodeId& node,
+api::WithoutMember without(const LayoutState& state, const std::vector<NodeId>& gone,
                            const std::map<NodeId, PartitionHealth>& up) {
   api::WithoutMember out;
   for (PartitionId p = 0; p < state.current.partitions(); ++p) {
     ReplicaSets sets = replica_sets(state, p);
     std::vector<NodeId> left;
     for (const NodeId& replica : sets.all())
-      if (replica != node && up.contains(replica)) left.push_back(replica);
-    if (!has_node(sets.all(), node)) continue;
+      if (!has_node(gone, replica) && up.contains(replica)) left.push_back(replica);
+    if (std::ranges::none_of(gone, [&](const NodeId& id) { return has_node(sets.all(), id); }))
+      continue;
     ++out.partitions, ++out.one_copy_short;
     bool spare = !left.empty();
     for (size_t i = 0; i < left.size() && spare; ++i) {
@@ -279,12 +285,23 @@ api::WithoutMember without(const LayoutState& state, const NodeId& node,
 }  // namespace
 
 // Is it safe to unplug this box?
-Task<Result<api::NodeCheck>> LayoutAdmin::check(api::ByNode request) {
+Task<Result<api::NodeCheck>> LayoutAdmin::check(api::NodesToCheck request) {
   auto layout = cluster_.layout();
   if (!layout) co_return fail(ErrorCode::kUnavailable, "this node has not joined a cluster yet");
   const LayoutState state = *layout;
   CO_TRY(NamedNode node, co_await find_patiently(request.node, Meant::kAny));
-  const Member* member = state.member(node.id);
+  std::vector<NodeId> gone(1, node.id);
+  std::optional<NodeId> second;
+  std::string second_name;
+  if (!request.with.empty()) {
+    CO_TRY(NamedNode other, co_await find_patiently(request.with, Meant::kAny));
+    if (other.id == node.id)
+      co_return fail(ErrorCode::kInvalid, "both names refer to " + node.name +
+                                              "; name two different nodes, or only one");
+    gone.push_back(other.id), second = other.id, second_name = std::move(other.name);
+  }
+  const bool member =
+      std::ranges::any_of(gone, [&](const NodeId& id) { return state.member(id) != nullptr; });
   std::vector<Asked> answers;
   Scope scope;
   for (const MemberStatus& one : cluster_.roster().members())
@@ -297,18 +314,19 @@ Task<Result<api::NodeCheck>> LayoutAdmin::check(api::ByNode request) {
     owed += one.health->copies_owed;
     up[one.node] = std::move(*one.health);
   }
-  Departure departure = co_await watch_.departure_of(node.id);
+  Departure departure = co_await watch_.departure_of(node.id, second);
   std::vector<std::string>& reasons = departure.reasons;
   if (member && state.joint()) reasons.push_back(change_line());
-  api::NodeCheck shown{.node = node.name, .safe = reasons.empty(), .reasons = reasons};
-  if (!member && shown.safe)
+  api::NodeCheck shown{
+      .node = node.name, .safe = reasons.empty(), .reasons = reasons, .with = second_name};
+  if (!member && shown.safe && !second)
     shown.reasons.push_back(
         node.name + (state.gateway(node.id)
                          ? " is a gateway, so stopping it affects only the clients connected to it"
                          : " is not a member and stores no data that the cluster needs"));
   if (!member) co_return shown;
   shown.others = std::move(departure.others);
-  api::WithoutMember& left = shown.member.emplace(without(state, member->id, up));
+  api::WithoutMember& left = shown.member.emplace(without(state, gone, up));
   left.without_quorum = departure.outage.no_quorum.size();
   left.without_blocks = departure.outage.no_blocks.size();
   left.without_uploads = departure.outage.no_uploads.size();

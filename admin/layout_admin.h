@@ -39,7 +39,7 @@ class LayoutAdmin {
   Task<Result<api::LayoutPlan>> plan(api::LayoutEdit request);
   Task<Result<api::LayoutApplied>> apply(api::LayoutEdit request);
   Task<Result<api::LayoutReverted>> revert();
-  Task<Result<api::NodeCheck>> check(api::ByNode request);
+  Task<Result<api::NodeCheck>> check(api::NodesToCheck request);
   Task<Result<api::RecoveryPlan>> plan_recovery(api::LostNodes request);
   Task<Result<api::Recovered>> recover(api::LostNodes request);
   // These are empty while no change is under way.

@@ -16,7 +16,8 @@ template <class To, class From>
 To copy_gaps(const From& gaps) {
   return {{gaps.unchecked.begin(), gaps.unchecked.end()},
           {gaps.lacking.begin(), gaps.lacking.end()},
-          gaps.error};
+          gaps.error,
+          {gaps.narrow.begin(), gaps.narrow.end()}};
 }
 
 }  // namespace

@@ -9,6 +9,7 @@
 #include "admin/roles.h"
 #include "admin/room.h"
 #include "gossip/ring/arbiters.h"
+#include "gossip/ring/bucket_copies.h"
 #include "report/version.h"
 
 namespace covey {
@@ -82,7 +83,7 @@ Task<Result<api::ClusterStatus>> StatusApi::show() {
                             .region = region_,
                             .lost_objects = lost_objects(nodes).count,
                             .unserved = to_api(health.unserved),
-                            .coding = coding_of(nodes)};
+                            .coding = coding_of(nodes, layout ? layout->current.tolerance : 1)};
   for (const NodeView& node : nodes) {
     status.copies_to_repair += node.copies_owed + node.to_repair;
     status.partitions_to_compare += node.partitions_behind;
@@ -101,7 +102,11 @@ Task<Result<api::ClusterStatus>> StatusApi::show() {
       .partitions = current.partitions(),
       .bucket_copies = current.replicas(buckets_partition(current.partitions())).size(),
       .changing = layout->joint(),
-      .object_copies = block_copies(current)};
+      .object_copies = block_copies(current),
+      .tolerate = current.tolerance,
+      .any_two_may_fail = health.healthy && health.tolerates_two,
+      .could_tolerate_two =
+          block_copies(current) == current.copies && bucket_copies(current.members) == kCopiesMax};
   if (sizes) status.contents = contents_of(*sizes, clock_.wall_now());
   status.reduced_redundancy = reduced_redundancy(current, nodes, sizes.get());
   status.zones = health_.zones(nodes);

@@ -135,6 +135,9 @@ std::string who_has_gaps(const std::vector<NodeView>& nodes,
     else if (meets(node.gaps.unchecked))
       parts.push_back("node " + node.name + " has not checked its blocks yet");
   }
+  const auto has_narrow = [&](const NodeView& node) { return meets(node.gaps.narrow); };
+  if (parts.empty() && std::ranges::any_of(nodes, has_narrow))
+    return "some of them are erasure-coded 2+1, which tolerates only one failure";
   // While the layout changes, the quorum may rest on a replica that has no blocks to check yet.
   if (parts.empty()) return "too few of the nodes that store the blocks are responding";
   return fmt::format("{}", fmt::join(parts, ", "));
@@ -161,6 +164,50 @@ Departure judge_departure(const LayoutState& layout, const std::vector<NodeView>
   if (view->leaving > 0)
     out.reasons.push_back("it is still transferring " + human_count(view->leaving, "partition"));
   return out;
+}
+
+Departure judge_departures(const LayoutState& layout, std::vector<NodeView> nodes,
+                           const std::vector<NodeId>& gone, const std::vector<BucketRef>* buckets) {
+  if (gone.size() == 1) return judge_departure(layout, nodes, gone.front(), buckets);
+  for (NodeView& node : nodes) node.silent = node.silent || has_node(gone, node.id);
+  Departure all;
+  for (const NodeView& node : nodes) {
+    if (!has_node(gone, node.id)) continue;
+    const Departure one = judge_departure(layout, nodes, node.id, buckets);
+    for (const auto list : {&Outage::no_quorum, &Outage::no_uploads, &Outage::no_blocks}) {
+      std::vector<PartitionId> both;
+      std::ranges::set_union(all.outage.*list, one.outage.*list, std::back_inserter(both));
+      all.outage.*list = std::move(both);
+    }
+    all.has_only_copy = all.has_only_copy || one.has_only_copy;
+    all.with_one_copy = std::max(all.with_one_copy, one.with_one_copy);
+    for (const std::string& reason : one.reasons) all.reasons.push_back(node.name + ": " + reason);
+  }
+  return all;
+}
+
+bool any_two_may_fail(const LayoutState& layout, const std::vector<NodeView>& nodes,
+                      const std::vector<BucketRef>* buckets) {
+  if (layout.current.tolerance < 2 || !tolerates_two_failures(layout, dependable_nodes(nodes)))
+    return false;
+  std::set<std::string> relays;
+  for (const NodeView& node : nodes) {
+    if (node.member && may_have_only_copy(node, buckets)) return false;
+    if (!node.detours) continue;
+    for (const api::Path& path : *node.detours) {
+      if (node.member && path.way == kWayNone &&
+          layout.member(NodeId::from_hex(path.to).value_or(NodeId())))
+        return false;
+      relays.insert(path.relay);
+    }
+  }
+  // There are many pairs, so only those with a relay are judged.
+  for (const NodeView& relay : nodes)
+    for (const NodeView& other : nodes)
+      if (relays.contains(relay.id.hex()) && other.member && other.id != relay.id &&
+          judge_departures(layout, nodes, {relay.id, other.id}, buckets).breaks_something())
+        return false;
+  return true;
 }
 
 }  // namespace covey

@@ -26,6 +26,13 @@ struct Departure {
 Departure judge_departure(const LayoutState& layout, const std::vector<NodeView>& nodes,
                           const NodeId& box, const std::vector<BucketRef>* buckets);
 
+// Of several nodes at once. With more than one, each reason begins with the name of its node.
+Departure judge_departures(const LayoutState& layout, std::vector<NodeView> nodes,
+                           const std::vector<NodeId>& gone, const std::vector<BucketRef>* buckets);
+// Whether the cluster is set to tolerate two failures, and no two departures would break anything.
+bool any_two_may_fail(const LayoutState& layout, const std::vector<NodeView>& nodes,
+                      const std::vector<BucketRef>* buckets);
+
 // Which of the serving nodes cannot vouch for the blocks of these partitions: "node pi2 lacks
 // blocks". `except` may be null.
 std::string who_has_gaps(const std::vector<NodeView>& nodes,

@@ -17,12 +17,12 @@ std::set<std::string> zone_names(const Layout& layout) {
   return zones;
 }
 
-bool zone_may_fail(const LayoutState& layout, std::vector<NodeView> nodes, const std::string& zone,
-                   const std::vector<BucketRef>* buckets) {
-  for (NodeView& node : nodes) node.silent = node.silent || node.zone == zone;
-  return std::ranges::none_of(nodes, [&](const NodeView& node) {
-    return node.zone == zone && judge_departure(layout, nodes, node.id, buckets).breaks_something();
-  });
+bool zone_may_fail(const LayoutState& layout, const std::vector<NodeView>& nodes,
+                   const std::string& zone, const std::vector<BucketRef>* buckets) {
+  std::vector<NodeId> gone;
+  for (const NodeView& node : nodes)
+    if (node.zone == zone) gone.push_back(node.id);
+  return !judge_departures(layout, nodes, gone, buckets).breaks_something();
 }
 
 }  // namespace

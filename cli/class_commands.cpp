@@ -21,7 +21,7 @@ void print_classes(const api::ClassList& all) {
     table.add({one.name, one.coded ? "coded" : "copies", one.slow ? "slow" : "fast"});
   }
   fmt::print("{}", table.str());
-  if (any_coded && all.copies < kCopiesMax)
+  if (any_coded && all.copies < kCopiesDefault)
     fmt::print(
         "\nErasure coding requires three nodes. With fewer, all objects are stored as full "
         "copies.\n");
@@ -51,11 +51,15 @@ Exit run_class_set(const Cli& cli, const ClassOptions& wanted) {
   if (wanted.slow || wanted.fast) request.slow = wanted.slow;
   if (!request.coded.has_value() && !request.slow.has_value())
     return usage_error("one of --coded, --copies, --slow or --fast is required");
-  if (wanted.coded && !cli.json)
+  if (wanted.coded && !cli.json) {
+    TRY(const api::ClassList before, cli.ask(api::kListClasses));
+    const bool is_wide = before.code == "3+2";
     fmt::print(stderr,
-               "! Erasure-coded objects survive the loss of any one node. Unlike objects stored as "
-               "copies, they\n  are lost if a second node fails permanently before the first has "
-               "been rebuilt.\n  To undo this change, use --copies.\n\n");
+               "! Erasure-coded objects survive the loss of any {}. Unlike objects stored as "
+               "copies, they\n  are lost if a {} node fails permanently before the first has "
+               "been rebuilt.\n  To undo this change, use --copies.\n\n",
+               is_wide ? "two nodes" : "one node", is_wide ? "third" : "second");
+  }
   TRY_STATUS(cli.show(api::kSetClass, request, print_changed_classes));
   if (!wanted.slow || cli.json) return kExitOk;
   const auto status = cli.ask(api::kGetStatus);
@@ -86,9 +90,9 @@ void add_class_commands(Command root) {
       .option("class", set.name, kClassHelp)
       .required()
       .option("--coded", set.coded,
-              "use 2+1 erasure coding, which requires 1.5 times the object size and tolerates the "
-              "loss of one node")
-      .option("--copies", set.copies, "store three full copies (the default)")
+              "use erasure coding: 2+1, which takes 1.5 times the object size, or 3+2 (about 1.7 "
+              "times) if the cluster tolerates two failures")
+      .option("--copies", set.copies, "store a full copy on each replica (the default)")
       .option("--slow", set.slow, "store objects on slow disks, on nodes that have them")
       .option("--fast", set.fast, "turn off --slow; data is not moved back");
   auto& request = root.arguments<api::BucketClass>();

@@ -2,6 +2,7 @@
 #include <unistd.h>
 #include <algorithm>
 
+#include "base/core/limits.h"
 #include "cli/commands.h"
 #include "cli/node_table.h"
 #include "cli/print.h"
@@ -34,10 +35,42 @@ Status watch_change(const Cli& cli) {
   return {};
 }
 
+// An earlier release would ignore the field, and make another change.
+Status check_supports_tolerance(const api::LayoutState& layout, const api::LayoutEdit& edit) {
+  if (edit.tolerate == 0 || layout.current.tolerate != 0) return {};
+  return fail(ErrorCode::kNotImplemented,
+              "the node is running a release that does not support --tolerate; upgrade all nodes");
+}
+
+Exit report_tolerance(const Cli& cli, uint64_t wanted) {
+  TRY(const api::LayoutState layout, cli.ask(api::kGetLayout));
+  if (layout.current.tolerate != wanted) {
+    fmt::print(stderr, "covey: the change was reverted; see `covey status`\n");
+    return kExitFailed;
+  }
+  fmt::print("the cluster is set to tolerate {}\n", human_count(wanted, "failure"));
+  if (wanted == 2)
+    fmt::print(
+        "`covey status` reports \"tolerates 2 failures\" once all data is converted and "
+        "verified\n");
+  else if (layout.current.copies > kCopiesDefault)
+    fmt::print(
+        "erasure-coded objects are being converted to 2+1; two replicas are dropped afterwards\n");
+  return kExitOk;
+}
+
 // Makes a change, after waiting for one that is under way. `report` says what became of its nodes.
 Exit change_layout(const Cli& cli, LayoutOptions options,
                    Exit (*report)(const Cli&, const api::LayoutPlan&)) {
   TRY(const api::LayoutState layout, cli.ask(api::kGetLayout));
+  TRY_STATUS(check_supports_tolerance(layout, options.edit));
+  // The command may be repeated after an interruption.
+  if (options.edit.tolerate != 0 && options.edit.remove.empty() && options.edit.add.empty() &&
+      options.edit.tolerate == layout.next.value_or(layout.current).tolerate) {
+    if (options.no_wait) return kExitOk;
+    TRY_STATUS(watch_change(cli));
+    return report_tolerance(cli, options.edit.tolerate);
+  }
   // The node accepts a plan during another change only if it restores lost copies.
   if (layout.next && !cli.ask(api::kPlanLayout, options.edit)) {
     fmt::print(stderr, "waiting for another layout change to finish:\n");
@@ -53,6 +86,7 @@ Exit change_layout(const Cli& cli, LayoutOptions options,
   TRY_STATUS(cli.ask(api::kApplyLayout, options.edit));
   if (options.no_wait) return kExitOk;
   TRY_STATUS(watch_change(cli));
+  if (options.edit.tolerate != 0) return report_tolerance(cli, options.edit.tolerate);
   return report ? report(cli, plan) : kExitOk;
 }
 
@@ -92,16 +126,17 @@ Exit run_node_list(const Cli& cli) {
 }
 
 void print_node_check(const api::NodeCheck& check) {
-  fmt::print("{}: {}\n", check.node,
-             check.safe ? "safe to shut down" : "DO NOT shut down this node now");
+  const bool are_two = !check.with.empty();
+  const char* these = are_two ? "these nodes" : "this node";
+  fmt::print("{}: {}\n", are_two ? check.node + " and " + check.with : check.node,
+             check.safe ? "safe to shut down" : fmt::format("DO NOT shut down {} now", these));
   for (const std::string& reason : check.reasons) fmt::print("  {}\n", reason);
   if (!check.member) return;
   const uint64_t held = check.member->partitions, unverified = check.member->unverified;
   if (held > 0)
-    fmt::print(
-        "without this node, {} would have one less replica, and {} of them could not tolerate "
-        "another failure\n",
-        human_count(held, "partition"), check.member->no_further_failure);
+    fmt::print("without {}, {} would have {}, and {} of them could not tolerate another failure\n",
+               these, human_count(held, "partition"),
+               are_two ? "fewer replicas" : "one less replica", check.member->no_further_failure);
   if (const uint64_t alone = check.member->with_one_copy; alone > 0)
     fmt::print(
         "existing objects in {} would have only one copy; new objects would also be stored on the "
@@ -121,8 +156,12 @@ void print_node_check(const api::NodeCheck& check) {
   }
 }
 
-Exit run_node_check(const Cli& cli, const api::ByNode& request) {
-  TRY(const auto check, cli.ask_and_print(api::kCheckNode, request, print_node_check));
+Exit run_node_check(const Cli& cli, const api::NodesToCheck& request) {
+  TRY(const api::NodeCheck check, cli.ask(api::kCheckNode, request));
+  if (check.with.empty() != request.with.empty())
+    return fail(ErrorCode::kNotImplemented,
+                "the node is running a release that checks only one node at a time; upgrade it");
+  cli.json ? print_json(check) : print_node_check(check);
   return check.safe ? kExitOk : kExitFailed;
 }
 
@@ -145,6 +184,10 @@ void print_layouts(const api::LayoutState& state) {
 }
 
 Exit run_layout_plan(const Cli& cli, const api::LayoutEdit& request) {
+  if (request.tolerate != 0) {
+    TRY(const api::LayoutState layout, cli.ask(api::kGetLayout));
+    TRY_STATUS(check_supports_tolerance(layout, request));
+  }
   TRY(const api::LayoutPlan plan, cli.ask(api::kPlanLayout, request));
   if (cli.json) return print_json(plan), kExitOk;
   for (const std::string& line : plan.what) fmt::print("{}\n", line);
@@ -221,12 +264,15 @@ void add_node_commands(Command root) {
   add_change("drain", "remove running nodes, like `covey node remove`", options.edit.remove)
       .example("covey node drain node4");
   add_change("add", "add previously removed nodes back to the cluster", options.edit.add);
-  auto& check = root.arguments<api::ByNode>();
-  node.add("check", "check whether a node can be shut down safely; exits with status 0 if it can",
+  auto& check = root.arguments<api::NodesToCheck>();
+  node.add("check",
+           "check whether one or two nodes can be shut down safely; exits with status 0 if so",
            run_node_check, check)
+      .example("covey node check node4 node5")
       .json()
       .option("node", check.node, "the node, by name, address or ID")
-      .required();
+      .required()
+      .option("second", check.with, "a second node that would be offline at the same time");
 }
 
 void add_layout_commands(Command root) {
@@ -235,14 +281,16 @@ void add_layout_commands(Command root) {
   auto& options = root.arguments<LayoutOptions>();
   Command plan = layout.add("plan", "preview the data movement that a change would cause",
                             run_layout_plan, options.edit);
-  plan.example("covey layout plan --remove node4").json();
+  plan.example("covey layout plan --remove node4\n  covey layout plan --tolerate 2").json();
   Command apply = layout.add(
       "apply",
       "start the change shown by `plan`: new nodes, zone and capacity changes, and rebalancing",
       [&options](const Cli& cli) { return change_layout(cli, options, nullptr); });
   for (Command command : {plan, apply})
     command.option("--remove", options.edit.remove, "remove this node (repeatable)")
-        .option("--add", options.edit.add, "add this previously removed node (repeatable)");
+        .option("--add", options.edit.add, "add this previously removed node (repeatable)")
+        .option("--tolerate", options.edit.tolerate,
+                "the number of node failures to survive: 1, or 2 with five or more data nodes", 2);
   add_change_options(apply, options);
   layout.add("revert", "revert the change in progress", run_layout_revert)
       .json_after(run_layout_show);

@@ -50,8 +50,8 @@ void print_rollback_losses(const api::RecoveryPlan& plan) {
       "offline\n");
   if (plan.coded)
     fmt::print(
-        "! objects that were written and erasure-coded between two backups, because only one shard "
-        "of each remains; `covey status` will list them\n");
+        "! objects that were written and erasure-coded between two backups, because too few shards "
+        "of each remain; `covey status` will list them\n");
   fmt::print(
       "Nodes with older data will keep their IDs and blocks, and fetch the newer metadata.\n\n");
 }
@@ -73,8 +73,8 @@ void print_recovery_losses(const api::RecoveryPlan& plan) {
   const uint64_t some = plan.remains.partitions_without_quorum;
   if (some > 0 && plan.coded)
     fmt::print(
-        "! all erasure-coded objects in {} of {} partitions, because only one shard of each "
-        "remains\n",
+        "! all erasure-coded objects in {} of {} partitions, because too few shards of each "
+        "remain\n",
         some, all);
   if (some > 0)
     fmt::print(

@@ -106,6 +106,13 @@ std::string redundancy_text(const api::ClusterStatus& status, const api::LayoutS
   if (are_disks(status.nodes)) copies += " in one machine, whose loss would destroy all data";
   const auto few = std::ranges::find(status.problems, "few-nodes", &api::Problem::kind);
   if (few != status.problems.end() && !few->next.empty()) return copies + "; " + few->next.front();
+  if (layout.any_two_may_fail)
+    copies += fmt::format("; any two of {} {}s may fail",
+                          std::ranges::count_if(status.nodes, &api::Node::member), unit_of(status));
+  else if (layout.tolerate == 2)
+    copies += " configured; not yet verified to tolerate two failures";
+  else if (layout.copies > kCopiesDefault)
+    copies += " until the erasure-coded objects are converted to 2+1, then 3";
   return status.zones.empty() ? copies : copies + "; " + zones_text(status.zones);
 }
 
@@ -142,19 +149,30 @@ std::string arbiter_text(const api::Arbiter& arbiter) {
   return text;
 }
 
-void add_coding(const api::Coding& coding, const char* unit, StatusFacts& facts) {
+void add_coding(const api::Coding& coding, bool is_wide, const char* unit, StatusFacts& facts) {
   const api::ErasureFigures& sums = coding.sums;
   const auto add = [&facts](std::string text) { facts.push_back({"Erasure", std::move(text)}); };
-  if (sums.coded_bytes > 0)
-    add(fmt::format("{} erasure-coded, saving {}; losing two {}s would destroy up to {}",
-                    human_size(sums.coded_bytes), human_size(sums.freed_bytes), unit,
-                    human_size(coding.two_boxes_bytes)));
+  if (sums.coded_bytes > 0) {
+    std::string text = fmt::format("{} erasure-coded, saving {}", human_size(sums.coded_bytes),
+                                   human_size(sums.freed_bytes));
+    if (!is_wide || coding.two_boxes_bytes > 0)
+      text += fmt::format("; losing two {}s would destroy up to {}", unit,
+                          human_size(coding.two_boxes_bytes));
+    add(std::move(text));
+  }
+  if (sums.to_convert_bytes > 0)
+    add(fmt::format("{} is waiting to be converted to {}", human_size(sums.to_convert_bytes),
+                    is_wide ? "3+2" : "2+1"));
   if (sums.to_free_bytes > 0)
     add("pending erasure coding will free " + human_size(sums.to_free_bytes));
   if (sums.to_undo_bytes > 0)
     add("pending conversion to full copies will use " + human_size(sums.to_undo_bytes));
   const uint64_t more = sums.codable_bytes - std::min(sums.codable_bytes, sums.to_free_bytes);
-  if (more >= kWorthCodingBytes)
+  if (more >= kWorthCodingBytes && is_wide)
+    add(fmt::format(
+        "enabling erasure coding for all storage classes would free {}; see `covey class --help`",
+        human_size(more)));
+  else if (more >= kWorthCodingBytes)
     add(
         fmt::format("enabling erasure coding for all storage classes would free {}, but losing two "
                     "{}s would then destroy up to {}; see `covey class --help`",
@@ -219,10 +237,14 @@ std::vector<StatusFact> status_facts(const api::ClusterStatus& status, bool verb
   StatusFacts facts = {{"Objects", objects_text(status.contents)}};
   if (status.room) add_capacity(status, *status.room, verbose, facts);
   facts.push_back({"Redundancy", redundancy_text(status, layout)});
+  if (status.healthy && !status.change && layout.could_tolerate_two &&
+      layout.copies == kCopiesDefault)
+    facts.push_back(
+        {"Redundancy", "to survive any two failures, see: covey layout plan --tolerate 2"});
   if (status.change) add_layout_change(status, *status.change, facts);
   for (const api::Arbiter& arbiter : status.arbiters)
     facts.push_back({"Arbiter", arbiter_text(arbiter)});
-  add_coding(status.coding, unit_of(status), facts);
+  add_coding(status.coding, layout.tolerate == 2, unit_of(status), facts);
   add_tiers(status, facts);
   for (const api::Node& node : status.nodes)
     if (node.cache) facts.push_back({"Cache", cache_text(node.name, *node.cache)});

@@ -44,7 +44,7 @@ Task<bool> wait_for_bootstrap_turn(const SupervisorLink& link, const Topology& t
 Task<void> code_classes_by_default(const SupervisorLink& link, const Topology& topology,
                                    StorageClasses& classes, ControlTables& tables, Clock& clock,
                                    Scope& scope) {
-  for (uint32_t tries = 0; link.disks() >= kCopiesMax && !scope.stop_requested(); ++tries) {
+  for (uint32_t tries = 0; link.disks() >= kCopiesDefault && !scope.stop_requested(); ++tries) {
     Status coded = check_erasure_level(topology);
     if (coded)
       coded = co_await code_unset_classes(classes, tables, clock.after(kDefaultClassesWithin));

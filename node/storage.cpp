@@ -136,7 +136,7 @@ Task<Status> Storage::open(std::function<void(const Error&)> fatal) {
                            accounts_->tables(), tuning_.erasure_pause});
   mover_ = std::make_unique<StorageMover>(runtime_, kv_, rows_->registers(), rows_->sync(),
                                           blocks_->repair(), blocks_->probe(), accounts_->tables(),
-                                          erasure_->classes(), topology_);
+                                          *erasure_, topology_);
   co_return Status{};
 }
 

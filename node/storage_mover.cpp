@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "base/core/human.h"
+#include "store/erasure/service.h"
 #include "store/sync/purge.h"
 
 namespace covey {
@@ -55,6 +56,8 @@ Task<Status> StorageMover::purge_blocks(PartitionId partition, TimePoint deadlin
   return blocks_.purge(partition, deadline);
 }
 
+bool StorageMover::wants_columns() const { return erasure_.classes().of_any().coded; }
+
 Task<Result<PartitionSizes>> StorageMover::sizes() {
   PartitionSizes sizes;
   for (PartitionId p = 0; p < topology_.layout()->current.partitions(); ++p) {
@@ -62,12 +65,23 @@ Task<Result<PartitionSizes>> StorageMover::sizes() {
     const auto usage = co_await registers_.acceptor().usage().read(p);
     if (usage)
       for (const auto& [bucket, held] : *usage) all += held;
-    // Coded objects take half of their size here.
-    if (topology_.layout()->current.has_columns()) all.bytes /= 2;
+    // Coded objects take only a column here.
+    const auto state = topology_.layout();
+    if (state->current.has_columns())
+      all.bytes /= data_columns(state->current.copies == kCopiesMax ? ErasureCode::kWide
+                                                                    : ErasureCode::kNarrow);
     // Small objects have no blocks, and blocks of uploads no object yet.
     const uint64_t blocks = blocks_.estimate(p);
-    sizes.push_back({std::max(blocks, static_cast<uint64_t>(all.bytes)), blocks,
-                     static_cast<uint64_t>(all.objects)});
+    const ErasureFigures coded = erasure_.figures(p);
+    const bool has_wide =
+        state->has_extra_copies() && erasure_.coverage().may_use(p, ErasureCode::kWide);
+    sizes.push_back({.bytes = std::max(blocks, static_cast<uint64_t>(all.bytes)),
+                     .block_bytes = blocks,
+                     .objects = static_cast<uint64_t>(all.objects),
+                     .coded_bytes = coded.coded_bytes,
+                     .column_bytes = coded.column_bytes,
+                     .unpaired_bytes = coded.unpaired_bytes,
+                     .has_wide_stripes = has_wide ? 1U : 0U});
   }
   co_return sizes;
 }

@@ -3,7 +3,6 @@
 
 #include "base/async/runtime.h"
 #include "cluster/layout/data_mover.h"
-#include "store/erasure/classes.h"
 #include "store/meta/kv.h"
 #include "store/sync/block_repair.h"
 #include "store/sync/disk_probe.h"
@@ -12,12 +11,14 @@
 
 namespace covey {
 
+class ErasureService;
+
 class StorageMover final : public DataMover {
  public:
   // Everything outlives it.
   StorageMover(Runtime runtime, Kv& kv, RegisterService& registers, RowSync& rows,
                BlockRepair& blocks, DiskProbe& probe, ControlStore& control,
-               const StorageClasses& classes, const Topology& topology)
+               const ErasureService& erasure, const Topology& topology)
       : runtime_(runtime),
         kv_(kv),
         registers_(registers),
@@ -25,7 +26,7 @@ class StorageMover final : public DataMover {
         blocks_(blocks),
         probe_(probe),
         control_(control),
-        classes_(classes),
+        erasure_(erasure),
         topology_(topology) {}
 
   Task<Status> catch_up_rows(PartitionId partition, TimePoint deadline) override;
@@ -34,7 +35,7 @@ class StorageMover final : public DataMover {
   Task<Status> catch_up_control(TimePoint deadline) override;
   Task<Status> purge_rows(PartitionId partition) override;
   Task<Status> purge_blocks(PartitionId partition, TimePoint deadline) override;
-  bool wants_columns() const override { return classes_.of_any().coded; }
+  bool wants_columns() const override;
   SelfHealingSetting self_healing() const override { return self_healing_setting(control_); }
   Task<Result<PartitionSizes>> sizes() override;
   uint64_t losses(PartitionId partition) const override {
@@ -49,7 +50,7 @@ class StorageMover final : public DataMover {
   BlockRepair& blocks_;
   DiskProbe& probe_;
   ControlStore& control_;
-  const StorageClasses& classes_;
+  const ErasureService& erasure_;
   const Topology& topology_;
   std::map<PartitionId, std::optional<RowComparison>> comparisons_;
   uint32_t epoch_ = 0;

@@ -42,7 +42,8 @@ inline constexpr size_t kKvValueBytesMax = 1 * kMiB;
 
 // Cluster.
 inline constexpr uint32_t kPartitionsDefault = 256;
-inline constexpr uint32_t kCopiesMax = 3;
+inline constexpr uint32_t kCopiesDefault = 3;
+inline constexpr uint32_t kCopiesMax = 5;  // tolerates two failures
 inline constexpr uint32_t kIndexShardsDefault = 8;
 inline constexpr size_t kNodesMax = 256;
 inline constexpr size_t kPeerMessageBytesMax = 4 * kMiB;

@@ -136,7 +136,7 @@ Task<void> Cluster::step() {
   if (layouts_.state()->joint()) {
     LayoutChanges::Turn turn(changes_);
     co_await leader_.look();
-  } else if (options_.auto_layout) {
+  } else if (options_.auto_layout || layouts_.state()->current.has_surplus_copies()) {
     co_await planner_.begin_when_settled();
   }
   if (!changes_.busy()) co_await self_healing_.act();

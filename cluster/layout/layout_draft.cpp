@@ -34,10 +34,6 @@ bool is_listed(const LayoutState& state, const MemberView& node) {
          listed->name == node.meta.name;
 }
 
-LayoutDraft unchanged(const LayoutState& state) {
-  return {state.current.members, state.departed, state.gateways, state.evicted, {}, 0};
-}
-
 void add_gateway(LayoutDraft& draft, const MemberView& node) {
   std::erase_if(draft.gateways, [&](const GatewayNode& one) {
     return one.name == node.meta.name || one.id == node.id;
@@ -52,7 +48,65 @@ const Member* named(const std::vector<Member>& members, const std::string& name)
   return at == members.end() ? nullptr : &*at;
 }
 
+Status set_tolerance(const LayoutState& state, uint64_t tolerance, LayoutDraft& draft) {
+  if (tolerance != 1 && tolerance != 2)
+    return fail(ErrorCode::kInvalid, "a cluster can tolerate either 1 or 2 failures");
+  if (tolerance == draft.tolerance) return {};
+  if (state.level < kToleranceLevel)
+    return fail(ErrorCode::kInvalid,
+                "tolerating two failures becomes available 10 minutes after all nodes are upgraded "
+                "to this release; see `covey status`");
+  draft.tolerance = static_cast<uint32_t>(tolerance);
+  draft.what.emplace_back(tolerance == 2 ? "the cluster tolerates two failures, with five replicas"
+                                         : "the cluster tolerates one failure");
+  if (state.current.has_columns())
+    draft.what.push_back(std::string("erasure-coded objects are converted to ") +
+                         (tolerance == 2 ? "3+2" : "2+1") + " in the background");
+  return {};
+}
+
+// Whether the members can support the draft's tolerance.
+Status check_tolerance(const Layout& current, const LayoutDraft& draft) {
+  if (draft.tolerance == 1) return {};
+  const auto arbiter = std::ranges::find_if(draft.members, &Member::arbiter);
+  if (arbiter != draft.members.end())
+    return fail(ErrorCode::kInvalid,
+                "a cluster with an arbiter cannot tolerate two failures; set role = \"data\" on " +
+                    arbiter->name + ", or remove that node");
+  const bool raises = current.tolerance == 1;
+  if (draft.members.size() < kCopiesMax)
+    return fail(ErrorCode::kInvalid,
+                "tolerating two failures requires five data nodes, but the cluster would have " +
+                    std::to_string(draft.members.size()) +
+                    (raises ? "; add nodes with `covey invite`"
+                            : "; add or replace a node first, or run: covey layout apply --remove "
+                              "NODE --tolerate 1"));
+  if (raises && bucket_copies(draft.members) < kCopiesMax)
+    return fail(ErrorCode::kInvalid,
+                "one zone would hold three of the five replicas, so the cluster would no longer "
+                "survive the loss of that zone; add a node to one of the smaller zones");
+  return {};
+}
+
+// Five replicas stay until nothing is coded 3+2. Otherwise the remaining three would need space for
+// full copies of those objects.
+uint32_t copies_for(const Layout& current, const LayoutDraft& draft) {
+  const bool converts = current.copies == kCopiesMax && current.has_columns() &&
+                        draft.has_wide_stripes && draft.members.size() >= kCopiesMax &&
+                        std::ranges::none_of(draft.members, &Member::arbiter);
+  return draft.tolerance == 2 || converts ? kCopiesMax : kCopiesDefault;
+}
+
 }  // namespace
+
+LayoutDraft unchanged_draft(const LayoutState& state) {
+  return {.members = state.current.members,
+          .departed = state.departed,
+          .gateways = state.gateways,
+          .evicted = state.evicted,
+          .what = {},
+          .tolerance = state.current.tolerance};
+}
 
 bool LayoutDrafts::paused(const NodeId& node) const {
   auto back = taken_back_.find(node);
@@ -65,7 +119,8 @@ std::string LayoutDrafts::why_waiting(const MemberView& node, const std::string&
   if (node.meta.level < state->level)
     return "it is running covey " + node.meta.version +
            ", which is too old for this cluster; install the same release as on the other nodes";
-  if (std::string why = why_role_waits(unchanged(*state), node, false); !why.empty()) return why;
+  if (std::string why = why_role_waits(unchanged_draft(*state), node, false); !why.empty())
+    return why;
   const Member* same = named(state->current.members, node.meta.name);
   const bool taken = same && !gossip_.silent(same->id);
   if (state->has_departed(node.id) && !taken)
@@ -108,7 +163,10 @@ std::string LayoutDrafts::why_role_waits(const LayoutDraft& draft, const MemberV
   const MemberMeta& meta = node.meta;
   const std::string add = "covey node add " + short_name(node.id);
   if (meta.role != NodeRole::kData && state->level < kRolesLevel) return kRolesTooNew;
-  if (meta.role == NodeRole::kArbiter && !asked && state->current.copies == kCopiesMax &&
+  if (meta.role == NodeRole::kArbiter && draft.tolerance == 2)
+    return "a cluster that tolerates two failures cannot have an arbiter; set role = \"data\" in "
+           "the new node's covey.toml and restart it";
+  if (meta.role == NodeRole::kArbiter && !asked && state->current.copies >= kCopiesDefault &&
       std::ranges::none_of(state->current.members, &Member::arbiter))
     return "adding an arbiter reduces the number of copies from 3 to 2; to confirm, run: " + add;
   const auto same = std::ranges::find_if(draft.gateways, [&](const GatewayNode& one) {
@@ -155,7 +213,7 @@ void LayoutDrafts::add_node(LayoutDraft& draft, const MemberView& node, bool ask
 
 LayoutDraft LayoutDrafts::news(bool asked) const {
   auto state = layouts_.state();
-  LayoutDraft draft = unchanged(*state);
+  LayoutDraft draft = unchanged_draft(*state);
   draft.rebalances = asked;
   for (Member& member : draft.members) {
     const MemberView* node = gossip_.find(member.id);
@@ -191,7 +249,7 @@ LayoutDraft LayoutDrafts::news(bool asked) const {
 }
 
 LayoutDraft LayoutDrafts::replacements() const {
-  LayoutDraft draft = unchanged(*layouts_.state());
+  LayoutDraft draft = unchanged_draft(*layouts_.state());
   add_new_nodes(draft, false, true);
   return draft;
 }
@@ -294,8 +352,12 @@ Result<LayoutDraft> LayoutDrafts::draft(const LayoutEdit& wish, bool busy) const
   if (state->joint() ? is_empty || wish.automatic || !is_optional(*state) || !only_restores(wish)
                      : busy)
     return under_way;
-  if (is_empty) return news(true);
-  LayoutDraft draft = unchanged(state->joint() ? reverted(*state) : *state);
+  LayoutDraft draft = is_empty && !wish.tolerance
+                          ? news(true)
+                          : unchanged_draft(state->joint() ? reverted(*state) : *state);
+  if (wish.tolerance) {
+    TRY_STATUS(set_tolerance(*state, *wish.tolerance, draft));
+  }
   for (const std::string& name : wish.remove) {
     TRY_STATUS(remove_named(draft, name, wish.automatic));
   }
@@ -309,12 +371,13 @@ Result<LayoutDraft> LayoutDrafts::draft(const LayoutEdit& wish, bool busy) const
     return under_way;
   // One that is taken in by the same change may take the place of all that leave.
   if (draft.members.empty()) return fail(ErrorCode::kInvalid, "the last node cannot be removed");
+  TRY_STATUS(check_tolerance(state->current, draft));
   return draft;
 }
 
 // A replacement or a recovery restores lost copies, and must not wait for optional moves.
 bool LayoutDrafts::may_balance(const LayoutDraft& draft) const {
-  return draft.members.size() > kCopiesMax && draft.heirs == 0 &&
+  return draft.members.size() > kCopiesDefault && draft.heirs == 0 &&
          layouts_.state()->current.short_of_copies() == 0 &&
          std::ranges::all_of(draft.members,
                              [this](const Member& m) { return gossip_.alive(m.id); });
@@ -323,7 +386,11 @@ bool LayoutDrafts::may_balance(const LayoutDraft& draft) const {
 bool LayoutDrafts::balance(LayoutDraft& draft, std::vector<uint64_t> sizes,
                            LayoutState& joint) const {
   Layout& next = *joint.next;
-  if (!may_balance(draft) || (!draft.rebalances && moves_of(joint.current, next).empty()))
+  // Balancing would move columns that the conversion between two erasure codes relies on.
+  const bool converts =
+      next.tolerance != joint.current.tolerance || joint.current.has_surplus_copies();
+  if (!may_balance(draft) || converts ||
+      (!draft.rebalances && moves_of(joint.current, next).empty()))
     return false;
   BalanceInput input{
       .sizes = significant_sizes(joint.current, std::move(sizes), settings_.balance_from_fill),
@@ -347,16 +414,26 @@ Result<LayoutState> LayoutDrafts::joint_of(LayoutDraft& draft, std::vector<uint6
   std::erase_if(joint.gateways, [&](const GatewayNode& gateway) {
     return std::ranges::count(draft.members, gateway.id, &Member::id) > 0;
   });
-  TRY(joint.next,
-      assign_layout(&joint.current, draft.members, joint.current.partitions(), joint.epoch));
+  TRY(joint.next, assign_layout(&joint.current, draft.members, joint.current.partitions(),
+                                joint.epoch, copies_for(joint.current, draft)));
+  joint.next->tolerance = draft.tolerance;
+  const bool shrinks = joint.current.copies > kCopiesDefault && joint.next->copies < kCopiesMax;
+  if (shrinks)
+    draft.what.push_back("each partition is reduced to " +
+                         human_count(joint.next->copies, "replica"));
   const bool balanced = balance(draft, std::move(sizes), joint);
   if (joint.level >= kBucketCopiesLevel) add_bucket_copies(joint.current, joint.epoch, *joint.next);
   if (joint.current.has_columns()) number_columns(joint.current, *joint.next);
   if (joint.next->members != joint.current.members || joint.current.short_of_copies() > 0 ||
-      lacks_bucket_copies(joint) || balanced)
+      lacks_bucket_copies(joint) || balanced || shrinks ||
+      draft.tolerance != joint.current.tolerance)
     return joint;
   if (joint.gateways == layouts_.state()->gateways && joint.evicted == layouts_.state()->evicted)
-    return fail(ErrorCode::kInvalid, "there is nothing to change; see `covey node list`");
+    return fail(ErrorCode::kInvalid,
+                joint.current.has_surplus_copies()
+                    ? "five replicas are kept until every node reports that its erasure-coded "
+                      "objects are converted to 2+1; see `covey status`"
+                    : "there is nothing to change; see `covey node list`");
   joint.next = joint.current;  // nothing moves for nodes that are not members
   ++joint.next->version;
   return joint;

@@ -5,6 +5,7 @@
 
 #include <functional>
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -27,7 +28,10 @@ struct LayoutDraft {
   std::vector<std::string> what;  // one line per member that comes, goes or changes
   size_t heirs = 0;         // lines of `what` about nodes that take the place of one that is gone
   bool rebalances = false;  // an operator asks for balance, even if nothing else moves
+  uint32_t tolerance = 1;
+  bool has_wide_stripes = true;  // false: all members say that nothing is coded 3+2
 };
+LayoutDraft unchanged_draft(const LayoutState& state);
 
 // What is said of an arbiter or a gateway while the cluster's level is too low for it.
 inline constexpr const char* kRolesTooNew =
@@ -41,6 +45,7 @@ struct LayoutEdit {
   bool accepted = false;            // the operator agrees to what LayoutPlan::dangers says
   // Requested by self-healing: a removed node may rejoin, and only such a node is added.
   bool automatic = false;
+  std::optional<uint64_t> tolerance = {};  // the number of failures to tolerate
 };
 
 // A node that is no member yet.
@@ -78,8 +83,8 @@ class LayoutDrafts {
   // During an optional change it accepts a wish that restores copies, and drafts it as if that
   // change had been reverted.
   // Without a wish: news(). `busy`: this node changes the layout already. Errors: kNotFound (no
-  // such node), kInvalid (nothing to change, or the last node), kConflict (a change is under way),
-  // kUnavailable.
+  // such node), kInvalid (nothing to change, the last node, or a tolerance that the members cannot
+  // support), kConflict (a change is under way), kUnavailable.
   Result<LayoutDraft> draft(const LayoutEdit& wish, bool busy) const;
   // Whether joint_of() has any use for sizes.
   bool may_balance(const LayoutDraft& draft) const;

@@ -8,6 +8,7 @@
 #include "base/core/log.h"
 #include "base/core/seeded_bug.h"
 #include "gossip/ring/arbiters.h"
+#include "gossip/ring/bucket_copies.h"
 #include "gossip/ring/columns.h"
 
 namespace covey {
@@ -30,34 +31,32 @@ std::vector<uint64_t> partition_bytes(const Layout& layout, const SizesByNode& s
   return bytes;
 }
 
-// What each member of either layout gets and gives up.
-std::map<NodeId, LayoutPlan::Node> planned_moves(const LayoutState& joint,
-                                                 const SizesByNode& sizes) {
-  std::map<NodeId, LayoutPlan::Node> nodes;
-  for (const Layout* layout : {&joint.current, &*joint.next})
-    for (const Member& member : layout->members) nodes[member.id].name = member.name;
-  for (const Move& move : moves_of(joint.current, *joint.next)) {
-    LayoutPlan::Node& node = nodes[move.to];
-    ++node.in;
-    if (!move.blocks) continue;
-    node.in_bytes += full_size(sizes, move.partition).bytes;
-    if (sizes.contains(move.to)) node.held_bytes += sizes.at(move.to)[move.partition].block_bytes;
-  }
-  for (const Move& move : moves_of(*joint.next, joint.current)) {
-    ++nodes[move.to].out;
-    if (move.blocks) nodes[move.to].out_bytes += full_size(sizes, move.partition).bytes;
-  }
-  // Who loses its column gets both blocks of each pair: at most as much again as it has.
-  for (PartitionId p = 0; p < joint.current.partitions(); ++p)
-    for (const NodeId& node : joint.next->replicas(p))
-      if (column_of(joint.current, p, node) && !column_of(*joint.next, p, node) &&
-          node != replica_sets(joint, p).next_arbiter)
-        nodes[node].in_bytes += full_size(sizes, p).bytes;
-  return nodes;
+bool has_wide_stripes(const Layout& layout, const SizesByNode& sizes) {
+  return layout.has_columns() && std::ranges::any_of(layout.members, [&](const Member& member) {
+           return !sizes.contains(member.id) ||
+                  std::ranges::any_of(sizes.at(member.id), &PartitionSize::has_wide_stripes);
+         });
 }
 
-uint64_t missing_bytes(const LayoutPlan::Node& node) {
-  return node.in_bytes - std::min(node.in_bytes, node.held_bytes);
+// What the cluster loses by the change.
+std::vector<std::string> lost_redundancy(const Layout& now, const Layout& next) {
+  std::vector<std::string> dangers;
+  if (next.tolerance < now.tolerance)
+    dangers.emplace_back("the cluster would tolerate one failure instead of two");
+  if (next.tolerance == 2 && bucket_copies(next.members) < bucket_copies(now.members))
+    dangers.emplace_back("one zone would hold three of the five replicas, and could not fail");
+  if (next.copies < std::min(now.copies, kCopiesDefault))
+    dangers.push_back("all data would have " + human_count(next.copies, "copy", "copies") +
+                      " instead of " + std::to_string(now.copies));
+  else if (block_copies(next) < std::min(next.copies, block_copies(now)))
+    dangers.emplace_back("with an arbiter, objects would have 2 copies instead of 3");
+  const bool lacks_data_nodes = data_members(next.members).size() < kCopiesBesideArbiter &&
+                                data_members(now.members).size() >= kCopiesBesideArbiter;
+  for (const Member& member : next.members)
+    if (member.arbiter && lacks_data_nodes)
+      dangers.push_back("arbiter " + member.name +
+                        " would store all objects, because fewer than two data nodes would remain");
+  return dangers;
 }
 
 }  // namespace
@@ -102,7 +101,9 @@ bool LayoutPlanner::has_heir() const {
 
 Task<void> LayoutPlanner::begin_when_settled() {
   // A replacement goes alone, because any other move could delay or block it.
-  LayoutDraft draft = has_heir() ? drafts_.replacements() : drafts_.news(false);
+  LayoutDraft draft = !auto_layout_ ? unchanged_draft(*layouts_.state())
+                      : has_heir()  ? drafts_.replacements()
+                                    : drafts_.news(false);
   TimePoint now = clock_.now();
   // After a revert, the wait lets the change go first for which it was made.
   const uint32_t epoch = layouts_.state()->epoch;
@@ -113,8 +114,9 @@ Task<void> LayoutPlanner::begin_when_settled() {
     settled_at_ = now + (alone ? kHeirSettles : kCandidatesSettle);
     next_try_ = settled_at_;
   }
-  if (draft.what.empty()) waits_.clear();
-  if (draft.what.empty() || now < settled_at_ || now < next_try_) co_return;
+  const bool is_idle = draft.what.empty() && !layouts_.state()->current.has_surplus_copies();
+  if (is_idle) waits_.clear();
+  if (is_idle || now < settled_at_ || now < next_try_) co_return;
   next_try_ = now + kGrowthRetry;
   Status done;
   {
@@ -168,6 +170,7 @@ Task<Status> LayoutPlanner::begin_unasked(LayoutDraft draft) {
   if (draft.heirs == 0) sizes = co_await ask_sizes(draft);
   if (layouts_.state()->epoch != epoch)
     co_return fail(ErrorCode::kConflict, "another layout change was started concurrently");
+  draft.has_wide_stripes = has_wide_stripes(layouts_.state()->current, sizes);
   CO_TRY(LayoutState joint,
          drafts_.joint_of(draft, partition_bytes(layouts_.state()->current, sizes)));
   const std::vector<std::string> why_not = problems(joint);
@@ -229,7 +232,7 @@ Task<Status> LayoutPlanner::apply(LayoutEdit wish) {
 }
 
 // What a node gets must fit beside what it has. What leaves it is given up only afterwards.
-std::string LayoutPlanner::lack_of_space(const NodeId& id, const LayoutPlan::Node& node) const {
+std::string LayoutPlanner::lack_of_space(const NodeId& id, const PlannedMoves& node) const {
   const MemberView* known = gossip_.find(id);
   if (!known || known->meta.capacity_bytes == 0) return {};
   const uint64_t free = known->meta.free_bytes;
@@ -237,18 +240,18 @@ std::string LayoutPlanner::lack_of_space(const NodeId& id, const LayoutPlan::Nod
   // instead, the disk has more.
   const uint64_t unusable =
       free < known->meta.capacity_bytes ? std::min(free, 2 * kSegmentBytes) : 0;
-  if (missing_bytes(node) <= free - unusable) return {};
+  if (node.missing_bytes() <= free - unusable) return {};
   return node.name + " does not have enough free space: it would receive " +
-         human_size(missing_bytes(node)) + " but can store only " + human_size(free - unusable);
+         human_size(node.missing_bytes()) + " but can store only " + human_size(free - unusable);
 }
 
 void LayoutPlanner::look_for_room(LayoutPlan& plan, const NodeId& id,
-                                  const LayoutPlan::Node& node) const {
+                                  const PlannedMoves& node) const {
   const MemberView* known = gossip_.find(id);
-  if (!known || known->meta.capacity_bytes == 0 || missing_bytes(node) == 0) return;
+  if (!known || known->meta.capacity_bytes == 0 || node.missing_bytes() == 0) return;
   if (std::string why = lack_of_space(id, node); !why.empty())
     return plan.problems.push_back(std::move(why));
-  const uint64_t left = known->meta.free_bytes - missing_bytes(node);
+  const uint64_t left = known->meta.free_bytes - node.missing_bytes();
   const uint64_t capacity = known->meta.capacity_bytes;
   if (left * 100 < capacity * (100 - kFullPercent))
     plan.dangers.push_back(node.name + " would be nearly full, with " + gigabytes(left) + " of " +
@@ -265,6 +268,7 @@ Task<Result<LayoutPlan>> LayoutPlanner::plan(LayoutEdit wish) {
 Result<LayoutPlan> LayoutPlanner::plan_with(const LayoutEdit& wish, const SizesByNode& sizes,
                                             bool busy) const {
   TRY(LayoutDraft wanted, drafts_.draft(wish, busy));
+  wanted.has_wide_stripes = has_wide_stripes(layouts_.state()->current, sizes);
   TRY(LayoutState joint,
       drafts_.joint_of(wanted, partition_bytes(layouts_.state()->current, sizes)));
   LayoutPlan plan;
@@ -277,19 +281,7 @@ Result<LayoutPlan> LayoutPlanner::plan_with(const LayoutEdit& wish, const SizesB
     look_for_room(plan, id, node);
     plan.nodes.push_back(std::move(node));
   }
-  if (joint.next->copies < joint.current.copies)
-    plan.dangers.push_back("all data would have " +
-                           human_count(joint.next->copies, "copy", "copies") + " instead of " +
-                           std::to_string(joint.current.copies));
-  else if (block_copies(*joint.next) < block_copies(joint.current))
-    plan.dangers.emplace_back("with an arbiter, objects would have 2 copies instead of 3");
-  const bool lacks_data_nodes = data_members(joint.next->members).size() < kCopiesBesideArbiter &&
-                                data_members(joint.current.members).size() >= kCopiesBesideArbiter;
-  for (const Member& member : joint.next->members)
-    if (member.arbiter && lacks_data_nodes)
-      plan.dangers.push_back(
-          "arbiter " + member.name +
-          " would store all objects, because fewer than two data nodes would remain");
+  std::ranges::move(lost_redundancy(joint.current, *joint.next), std::back_inserter(plan.dangers));
   if (wish.automatic && !wish.remove.empty()) {
     // A missing answer would make the data look smaller than it is.
     for (const Member& member : joint.next->members)

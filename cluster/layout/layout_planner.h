@@ -8,6 +8,7 @@
 #include "cluster/layout/change.h"
 #include "cluster/layout/layout_changes.h"
 #include "cluster/layout/layout_draft.h"
+#include "cluster/layout/planned_moves.h"
 
 namespace covey {
 
@@ -23,13 +24,7 @@ struct LayoutPlan {
   std::vector<std::string> problems;  // why it cannot start now
   std::vector<std::string> dangers;   // what it costs: an operator must agree to it
   LayoutState joint;
-  struct Node {
-    std::string name;
-    uint32_t in = 0, out = 0;  // copies of partitions
-    uint64_t in_bytes = 0, out_bytes = 0;
-    uint64_t held_bytes = 0;  // of `in_bytes`: what its disks have already
-  };
-  std::vector<Node> nodes;
+  std::vector<PlannedMoves> nodes;
   uint32_t moves = 0;
   uint64_t bytes = 0;
 };
@@ -56,7 +51,8 @@ class LayoutPlanner {
   // nodes are up to move the data, or they have no room for it); kDenied (dangers that were not
   // accepted).
   Task<Status> apply(LayoutEdit wish);
-  // Begins what has come about once nothing more has for a moment. REQUIRES: there is a layout.
+  // Begins what has come about once nothing more has for a moment. Without `auto_layout` it only
+  // drops surplus replicas. REQUIRES: there is a layout.
   Task<void> begin_when_settled();
   // As LayoutDrafts::is_optional.
   bool is_optional(const LayoutState& joint) const { return drafts_.is_optional(joint); }
@@ -70,8 +66,8 @@ class LayoutPlanner {
 
  private:
   std::vector<std::string> problems(const LayoutState& joint) const;
-  std::string lack_of_space(const NodeId& id, const LayoutPlan::Node& node) const;
-  void look_for_room(LayoutPlan& plan, const NodeId& id, const LayoutPlan::Node& node) const;
+  std::string lack_of_space(const NodeId& id, const PlannedMoves& node) const;
+  void look_for_room(LayoutPlan& plan, const NodeId& id, const PlannedMoves& node) const;
   Status check_space(const LayoutState& joint, const SizesByNode& sizes);
   Result<LayoutPlan> plan_with(const LayoutEdit& wish, const SizesByNode& sizes, bool busy) const;
   Task<Status> reach_joiners(LayoutDraft draft);

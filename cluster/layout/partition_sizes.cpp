@@ -8,8 +8,10 @@
 namespace covey {
 namespace {
 
-constexpr std::array kSizeFields{&PartitionSize::bytes, &PartitionSize::block_bytes,
-                                 &PartitionSize::objects};
+constexpr std::array kSizeFields{&PartitionSize::bytes,           &PartitionSize::block_bytes,
+                                 &PartitionSize::objects,         &PartitionSize::coded_bytes,
+                                 &PartitionSize::column_bytes,    &PartitionSize::unpaired_bytes,
+                                 &PartitionSize::has_wide_stripes};
 
 }  // namespace
 

@@ -13,6 +13,7 @@
 
 #include "base/core/check.h"
 #include "gossip/ring/arbiters.h"
+#include "gossip/ring/columns.h"
 #include "gossip/ring/flow.h"
 #include "gossip/ring/layout.h"
 #include "gossip/ring/quotas.h"
@@ -44,7 +45,8 @@ Status check_members(const std::vector<Member>& members) {
 }
 
 // The previous replicas of each partition, as indices into `members`, in their order. Those that
-// the buckets' partition has beyond `copies` do not count (bucket_copies.h).
+// the buckets' partition has beyond `copies` do not count (bucket_copies.h). If five replicas are
+// reduced to three, those without a narrow column do not count either.
 Sets carried_over(const Layout* previous, const std::vector<Member>& members, uint32_t partitions,
                   uint32_t copies) {
   Sets kept(partitions);
@@ -55,10 +57,14 @@ Sets carried_over(const Layout* previous, const std::vector<Member>& members, ui
                            [&](const Member& member) { return member.id == old.id; });
     index_now.push_back(at == members.end() ? -1 : static_cast<int>(at - members.begin()));
   }
+  const bool shrinks = previous->copies > kCopiesDefault && copies <= kCopiesDefault;
   for (uint32_t p = 0; p < partitions; ++p)
-    for (uint16_t old : previous->assignment[p])
-      if (index_now[old] >= 0 && kept[p].size() < copies)
-        kept[p].push_back(static_cast<uint16_t>(index_now[old]));
+    for (uint16_t old : previous->assignment[p]) {
+      const bool counts = shrinks ? column_of(*previous, p, previous->members[old].id).value_or(0) <
+                                        all_columns(ErasureCode::kNarrow)
+                                  : kept[p].size() < copies;
+      if (index_now[old] >= 0 && counts) kept[p].push_back(static_cast<uint16_t>(index_now[old]));
+    }
   return kept;
 }
 
@@ -226,7 +232,7 @@ QuotaInput quota_input(const std::vector<Member>& members, uint32_t partitions, 
     for (uint16_t m : set) ++in.before[m];
   in.zones = static_cast<uint32_t>(zones.size());
   in.partitions = partitions;
-  in.spread = spread_over(copies, in.zones);
+  in.spread = spread_over(copies, in.zone);
   return in;
 }
 
@@ -250,7 +256,7 @@ void fill_tenures(const Layout* previous, uint32_t epoch, Layout& layout) {
 }  // namespace
 
 Result<Layout> assign_layout(const Layout* previous, std::vector<Member> members,
-                             uint32_t partitions, uint32_t epoch) {
+                             uint32_t partitions, uint32_t epoch, uint32_t copies) {
   std::sort(members.begin(), members.end(),
             [](const Member& a, const Member& b) { return a.id < b.id; });
   TRY_STATUS(check_members(members));
@@ -262,7 +268,7 @@ Result<Layout> assign_layout(const Layout* previous, std::vector<Member> members
 
   Layout layout;
   layout.version = previous ? previous->version + 1 : 1;
-  layout.copies = std::min<uint32_t>(kCopiesMax, static_cast<uint32_t>(members.size()));
+  layout.copies = std::min<uint32_t>(copies, static_cast<uint32_t>(members.size()));
   layout.members = std::move(members);
   const std::vector<Member> data = data_members(layout.members);
   if (data.size() == layout.members.size() || data.size() < kCopiesBesideArbiter) {

@@ -29,7 +29,7 @@ uint32_t bucket_copies(const std::vector<Member>& members) {
   for (const auto& [zone, size] : zones)
     room += zones.size() < kZonesThatSpread ? size : std::min(size, kPerZoneMax);
   if (room >= kBucketCopies) return kBucketCopies;
-  return std::min<uint32_t>(kCopiesMax, static_cast<uint32_t>(members.size()));
+  return std::min<uint32_t>(kCopiesDefault, static_cast<uint32_t>(members.size()));
 }
 
 void add_bucket_copies(const Layout& before, uint32_t epoch, Layout& layout) {

@@ -34,7 +34,8 @@ const Member* Layout::find(const NodeId& id) const {
 }
 
 const Member* Layout::arbiter(PartitionId partition) const {
-  if (partition >= assignment.size() || assignment[partition].size() < kCopiesMax) return nullptr;
+  if (partition >= assignment.size() || assignment[partition].size() < kCopiesDefault)
+    return nullptr;
   const Member* found = nullptr;
   for (const uint16_t index : assignment[partition]) {
     if (!members[index].arbiter) continue;

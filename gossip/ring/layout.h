@@ -44,15 +44,18 @@ inline constexpr size_t kEvictedMax = 64;
 // One complete assignment. Immutable once made.
 struct Layout {
   uint64_t version = 0;
-  uint32_t copies = 0;          // min(kCopiesMax, members): the number that is aimed at
-  std::vector<Member> members;  // sorted by id
+  uint32_t copies = 0;  // the number of replicas that each partition should have
+  // The failures that the operator wants to tolerate, 1 or 2. Two need kCopiesMax replicas. After a
+  // return to one, these stay until the erasure-coded objects have been converted.
+  uint32_t tolerance = 1;
+  std::vector<Member> members;                    // sorted by id
   std::vector<std::vector<uint16_t>> assignment;  // partition -> ordered indices into members
   // For each index of `assignment`: the epoch at which that replica's tenure began (0: at
   // bootstrap). A node that left and came back has a new tenure. So a node that was off meanwhile
   // knows that its old data is outdated.
   std::vector<std::vector<uint32_t>> since;
-  // For each index of `assignment`, where a partition has three data nodes: that replica's column
-  // (columns.h). Empty until the cluster first codes objects.
+  // For each index of `assignment`, where a partition has three or five data nodes: that replica's
+  // column (columns.h). Empty until the cluster first codes objects.
   std::vector<std::vector<uint8_t>> columns;
   bool operator==(const Layout&) const = default;
 
@@ -68,6 +71,7 @@ struct Layout {
   std::optional<uint32_t> tenure(PartitionId partition, const NodeId& node) const;
   // Partitions with fewer replicas than `copies`: the others were lost (recovery.h).
   uint32_t short_of_copies() const;
+  bool has_surplus_copies() const { return tolerance == 1 && copies > kCopiesDefault; }
 };
 
 // The cluster before it was recovered (recovery.h).
@@ -101,6 +105,10 @@ struct LayoutState {
   bool operator==(const LayoutState&) const = default;
 
   bool joint() const { return next.has_value(); }
+  // Whether either layout has more replicas than the default.
+  bool has_extra_copies() const {
+    return current.copies > kCopiesDefault || (next && next->copies > kCopiesDefault);
+  }
   // Whether the cluster consists of this node alone, without a gateway or a change in progress.
   bool has_only(const NodeId& node) const {
     return !joint() && gateways.empty() && current.members.size() == 1 &&
@@ -152,10 +160,13 @@ ReplicaSets replica_sets(const LayoutState& state, PartitionId partition);
 // Assigns `partitions` partitions to `members`, spread over as many zones as the copies allow,
 // weighted by capacity (error <= 5 % of ideal) and moving no more than 1.1 x the minimum from
 // `previous` (nullptr: none). Replicas that are new get the tenure `epoch`: that of the joint
-// state. With an arbiter, each partition gets two data nodes and one arbiter. Errors: kInvalid (no
-// members, duplicate id or name, zero capacity, more than kNodesMax members).
+// state. Each partition gets `copies` replicas if there are enough members; with an arbiter, two
+// data nodes and one arbiter. The caller sets the tolerance. Errors: kInvalid (no members,
+// duplicate id or name, zero capacity, more than kNodesMax members).
+// REQUIRES: with an arbiter, `copies` is the default.
 Result<Layout> assign_layout(const Layout* previous, std::vector<Member> members,
-                             uint32_t partitions, uint32_t epoch = 0);
+                             uint32_t partitions, uint32_t epoch = 0,
+                             uint32_t copies = kCopiesDefault);
 
 // An error for people: the cluster has `level`, but this release knows only levels up to `known`
 // (kNotImplemented).

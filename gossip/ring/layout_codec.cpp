@@ -12,6 +12,7 @@
 // Format 7 has roles: a byte after `joint` says whether there are columns, one after each member
 // whether it is an arbiter, and `varint gateways | (id | name)*` follows the recovery.
 // Format 8 is format 7 followed by `varint evicted | (id | name)*`.
+// Format 9 is format 8 with more than three copies: `u8 tolerance` follows each layout's `copies`.
 // Decoding accepts only what encoding makes: sorted unique members, distinct indices in range.
 #include <xxhash.h>
 
@@ -33,6 +34,7 @@ constexpr uint8_t kFormatWithBucketCopies = 5;
 constexpr uint8_t kFormatWithColumns = 6;
 constexpr uint8_t kFormatWithRoles = 7;
 constexpr uint8_t kFormatWithEvicted = 8;
+constexpr uint8_t kFormatWithTolerance = 9;
 constexpr uint8_t kFormatWithoutRecovery = 2;
 constexpr uint8_t kFormatWithoutLevel = 3;
 constexpr size_t kChecksumBytes = 8;
@@ -54,6 +56,7 @@ void write_named(Writer& w, const std::vector<Node>& nodes) {
 void write_layout(Writer& w, const Layout& layout, uint8_t format) {
   w.u64(layout.version);
   w.u8(static_cast<uint8_t>(layout.copies));
+  if (format >= kFormatWithTolerance) w.u8(static_cast<uint8_t>(layout.tolerance));
   w.varint(layout.members.size());
   for (const Member& member : layout.members) {
     w.raw(member.id.view());
@@ -146,9 +149,10 @@ Result<std::vector<Node>> read_named(Reader& r, size_t most, const char* what) {
   return nodes;
 }
 
-Result<std::vector<uint8_t>> read_columns(Reader& r) {
-  constexpr uint8_t kAll[kColumns] = {0, 1, 2};
-  std::vector<uint8_t> columns{r.u8(), r.u8(), r.u8()};
+Result<std::vector<uint8_t>> read_columns(Reader& r, uint32_t count) {
+  constexpr uint8_t kAll[kCopiesMax] = {0, 1, 2, 3, 4};
+  std::vector<uint8_t> columns(count);
+  for (uint8_t& column : columns) column = r.u8();
   if (!std::is_permutation(columns.begin(), columns.end(), kAll))
     return std::unexpected<Error>(malformed("columns"));
   return columns;
@@ -159,9 +163,12 @@ Result<Layout> read_layout(Reader& r, uint8_t format, bool has_columns) {
   const bool counted = format > kFormatWithoutRecovery;
   layout.version = r.u64();
   layout.copies = r.u8();
+  if (format >= kFormatWithTolerance) layout.tolerance = r.u8();
   TRY(layout.members, read_members(r, format));
   if (layout.copies == 0 || layout.copies > kCopiesMax || layout.copies > layout.members.size())
     return std::unexpected<Error>(malformed("copies"));
+  if (layout.tolerance != 1 && (layout.tolerance != 2 || layout.copies != kCopiesMax))
+    return std::unexpected<Error>(malformed("tolerance"));
   const uint64_t least = counted ? 1 + kReplicaBytesMin : layout.copies * kReplicaBytesMin;
   uint64_t partitions = r.varint();
   if (!r.ok() || partitions == 0 || partitions > kPartitionsMax ||
@@ -188,7 +195,7 @@ Result<Layout> read_layout(Reader& r, uint8_t format, bool has_columns) {
     }
     if (has_columns) layout.columns.emplace_back();
     if (!has_columns || !can_have_columns(layout, static_cast<PartitionId>(p))) continue;
-    TRY(layout.columns.back(), read_columns(r));
+    TRY(layout.columns.back(), read_columns(r, count));
   }
   if (!r.ok()) return std::unexpected<Error>(malformed("assignment"));
   return layout;
@@ -206,6 +213,7 @@ uint8_t format_of(const LayoutState& state) {
   const auto has_arbiter = [](const Layout& layout) {
     return std::ranges::any_of(layout.members, &Member::arbiter);
   };
+  if (state.has_extra_copies()) return kFormatWithTolerance;
   if (!state.evicted.empty()) return kFormatWithEvicted;
   if (!state.gateways.empty() || has_arbiter(state.current) ||
       (state.next && has_arbiter(*state.next)))
@@ -255,7 +263,7 @@ Result<LayoutState> decode_layout_state(std::string_view bytes) {
   LayoutState state;
   const uint8_t format = r.u8();
   if (format >= kFormat) state.level = r.u32();
-  if (format > kFormatWithEvicted)
+  if (format > kFormatWithTolerance)
     return std::unexpected<Error>(outdated_release(state.level, kClusterLevel));
   if (format < kFormatWithoutRecovery) return std::unexpected<Error>(malformed("format"));
   if (sum.u64() != XXH3_64bits(body.data(), body.size()))

@@ -16,6 +16,8 @@ struct BlockGaps {
   std::set<PartitionId> unchecked;  // not compared with the rows since the start
   std::set<PartitionId> lacking;    // known to lack a block
   std::string error;                // why the last try to fill one failed; empty: none did
+  // Not a gap, but a partition of five replicas in which some objects may still be coded 2+1.
+  std::set<PartitionId> narrow = {};
   bool has(PartitionId p) const { return unchecked.contains(p) || lacking.contains(p); }
 };
 
@@ -38,5 +40,7 @@ struct Outage {
 Outage outage_of(const LayoutState& layout, const ServingNodes& serving);
 // Of the partitions that `gone` keeps, if it went, too.
 Outage outage_without(const LayoutState& layout, const ServingNodes& serving, const NodeId& gone);
+// Whether no two failures could cause an outage.
+bool tolerates_two_failures(const LayoutState& layout, const ServingNodes& serving);
 
 }  // namespace covey

@@ -115,9 +115,13 @@ class Filler {
 
 }  // namespace
 
-Spread spread_over(uint32_t copies, uint32_t zones) {
-  uint32_t wanted = std::min(copies, zones);
-  return {copies, copies - wanted + 1};
+Spread spread_over(uint32_t copies, const std::vector<uint32_t>& zone) {
+  std::vector<uint32_t> sizes(std::ranges::max(zone) + 1);
+  for (const uint32_t one : zone) ++sizes[one];
+  Spread spread{copies, 0};
+  for (uint32_t placed = 0; placed < copies && spread.per_zone < copies; ++spread.per_zone)
+    for (const uint32_t size : sizes) placed += size > spread.per_zone ? 1 : 0;
+  return spread;
 }
 
 std::vector<uint32_t> replica_quotas(const QuotaInput& in) {

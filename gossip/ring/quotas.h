@@ -14,8 +14,9 @@ struct Spread {
   uint32_t copies = 0;
   uint32_t per_zone = 0;  // at most so many copies of a partition in one zone
 };
-// As many zones as the copies allow: min(copies, zones) of them.
-Spread spread_over(uint32_t copies, uint32_t zones);
+// As few copies in one zone as the members allow. `zone` has an entry for each member.
+// REQUIRES: there are at least `copies` members.
+Spread spread_over(uint32_t copies, const std::vector<uint32_t>& zone);
 
 struct QuotaInput {
   std::vector<uint64_t> capacity;  // per member, > 0

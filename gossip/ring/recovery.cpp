@@ -25,7 +25,8 @@ Layout left_of(const Layout& layout, const std::vector<NodeId>& lost, uint32_t e
   }
   const auto members = static_cast<uint32_t>(left.members.size());
   if (members == 0) return left;
-  left.copies = std::min<uint32_t>(kCopiesMax, members);
+  left.copies = std::min(std::max(layout.copies, kCopiesDefault), members);
+  left.tolerance = members < kCopiesMax ? 1 : layout.tolerance;
   left.assignment.resize(layout.partitions());
   left.since.resize(layout.partitions());
   for (PartitionId p = 0; p < layout.partitions(); ++p) {
@@ -52,7 +53,7 @@ void keep_new_replicas(const LayoutState& state, const std::vector<NodeId>& lost
     std::vector<uint16_t> replicas;
     std::vector<uint32_t> since;
     for (const NodeId& node : state.next->replicas(p))
-      if (const Member* member = now.find(node)) {
+      if (const Member* member = now.find(node); member && replicas.size() < now.copies) {
         replicas.push_back(static_cast<uint16_t>(member - now.members.data()));
         since.push_back(*state.next->tenure(p, node));
       }

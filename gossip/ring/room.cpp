@@ -80,7 +80,8 @@ std::optional<Growth> one_more_box(const Layout& layout, const std::vector<uint6
     box.capacity_bytes = sizes[sizes.size() / 2];
     std::vector<Member> members = layout.members;
     members.push_back(box);
-    auto grown = assign_layout(&layout, std::move(members), layout.partitions());
+    auto grown = assign_layout(&layout, std::move(members), layout.partitions(), 0,
+                               std::max(layout.copies, kCopiesDefault));
     if (grown) balance_layout(layout, {weights}, *grown);
     auto room = grown ? weighted_room(*grown, weights) : std::nullopt;
     // Shares are even to a few percent only.

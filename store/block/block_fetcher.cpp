@@ -142,7 +142,7 @@ size_t BlockFetcher::copies_elsewhere(PartitionId home, bool is_coded) const {
   size_t copies = 0;
   for (const NodeId& node : replicas.others)
     if (replicas.sets.keeps_blocks_now(node) && topology_.alive(node)) ++copies;
-  return is_coded && copies > 0 ? copies - 1 : copies;
+  return is_coded ? copies - std::min(copies, replicas.sets.current.size() / 2) : copies;
 }
 
 // Who sends least at the moment. A source that alone fills this node's link fills its own as well,

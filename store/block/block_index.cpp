@@ -285,12 +285,12 @@ Task<Status> BlockIndex::drop(PartitionId home, VersionId version, RefusalTerm t
     found.emplace_back(*key, place);
   }
   CO_TRY_STATUS(rows->status());
-  for (const TableId table : {TableId::kCoded, TableId::kCopyClasses}) {
+  for (const TableId table : {TableId::kCoded, TableId::kCodedWide, TableId::kCopyClasses}) {
     const std::string prefix = version_row_key(table, home, version);
     rows.reset();
     rows = kv_.scan(prefix, prefix + std::string(VersionId::kSize + 1, '\xff'));
     // Coding leaves records in segments that the index no longer names.
-    if (table == TableId::kCoded && rows->valid()) term = RefusalTerm::kPermanent;
+    if (table != TableId::kCopyClasses && rows->valid()) term = RefusalTerm::kPermanent;
     for (; rows->valid(); rows->next()) batch.erase(std::string(rows->key()));
   }
   rows.reset();

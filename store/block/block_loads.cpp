@@ -1,19 +1,27 @@
 #include "store/block/block_loads.h"
 
+#include <algorithm>
+
 #include "store/block/block_rows.h"
-#include "store/block/pairs.h"
+#include "store/block/coded_rows.h"
 
 namespace covey {
 
 Task<bool> load_blocks(const BlockIndex& index, PartitionId home, std::vector<BlockId> ids) {
   return index.kv().load([&index, home, ids = std::move(ids)] {
+    const auto load = [&](const BlockId& id) {
+      const BlockKey key{home, id};
+      (void)index.has(key), (void)index.kv().get(block_row_key(TableId::kBlockRepairs, key));
+    };
     for (const BlockId& id : ids) {
-      for (uint8_t column = 0; column <= kXorColumn; ++column) {
-        const BlockKey key{home, block_of(id.version, pair_of(id), column)};
-        (void)index.has(key), (void)index.kv().get(block_row_key(TableId::kBlockRepairs, key));
+      load(id), (void)index.refused(id.version);
+      const CodedRows coded = read_coded_rows(index.kv(), home, id.version);
+      for (const BlockId& data : data_of(id)) {
+        if (data != id) load(data);
+        for (const ErasureCode code : kErasureCodes)
+          if (data.index < coded.blocks(code))
+            std::ranges::for_each(Stripe::of_data(data, code, coded.blocks(code)).blocks(), load);
       }
-      (void)index.refused(id.version);
-      (void)index.kv().get(version_row_key(TableId::kCoded, home, id.version));
     }
   });
 }
@@ -23,7 +31,8 @@ Task<bool> load_block(const BlockIndex& index, BlockKey key) {
 }
 
 Task<void> load_version(const BlockIndex& index, PartitionId home, VersionId version) {
-  for (const TableId table : {TableId::kBlockIndex, TableId::kCoded, TableId::kCopyClasses}) {
+  for (const TableId table :
+       {TableId::kBlockIndex, TableId::kCoded, TableId::kCodedWide, TableId::kCopyClasses}) {
     std::string prefix = version_row_key(table, home, version);
     std::string end = prefix + std::string(VersionId::kSize + 1, '\xff');
     co_await index.kv().load_rows(std::move(prefix), std::move(end));

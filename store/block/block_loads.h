@@ -9,8 +9,8 @@
 
 namespace covey {
 
-// Loads the places of these blocks and of their pairs, whether their versions are refused, and what
-// Coverage and RepairQueue keep of them.
+// Loads the places of these blocks and of their stripes, whether their versions are refused, and
+// what Coverage and RepairQueue keep of them.
 Task<bool> load_blocks(const BlockIndex& index, PartitionId home, std::vector<BlockId> ids);
 Task<bool> load_block(const BlockIndex& index, BlockKey key);
 // Loads the places of all blocks of the version, and what else BlockIndex::drop looks up.

@@ -26,7 +26,8 @@ enum class BlockMessageKind : uint8_t {
               // not adopted that epoch
   kRefused = 7,  // ids. Reply: one byte for each, '1': its version is refused for good, not only
                  // until a judge says more
-  kListCut = 8,  // as kList, of its coded versions; `bytes` counts the pairs that are cut down
+  kListCut = 8,  // as kList, of its coded versions. If one is cut down, `bytes` counts its narrow
+                 // stripes at index 0, and the blocks in its wide stripes at index 1
   // From kSlowLinesLevel on.
   kPutPiece = 9,     // id, transfer, offset, size of the block, background; at offset 0 also what
                      // kPut has; body: the piece. Reply: a PieceAnswer
@@ -53,7 +54,7 @@ enum class Holding : char {
   kLacks = '0',
   kHas = '1',       // or its version is refused for good
   kCovered = '2',   // it does not need the block
-  kUncovered = '3'  // it has the block, and needs another one of that pair
+  kUncovered = '3'  // it has the block, and needs another one of that stripe
 };
 constexpr bool is_there(Holding one) { return one == Holding::kHas || one == Holding::kUncovered; }
 constexpr bool is_covered(Holding one) { return one == Holding::kHas || one == Holding::kCovered; }

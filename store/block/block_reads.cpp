@@ -28,7 +28,7 @@ bool has_come(const Gather<Result<Blob>>& reads) {
 
 BlockReads::BlockReads(Runtime runtime, Scope& scope, const Topology& topology,
                        SegmentStore& segments, const Coverage& coverage, BlockTransfer& transfer,
-                       PairRestorer& restorer, RepairQueue& repairs)
+                       StripeRestorer& restorer, RepairQueue& repairs)
     : runtime_(runtime),
       scope_(scope),
       topology_(topology),
@@ -116,9 +116,10 @@ void BlockReads::add_computing(std::vector<NodeId>& sources, size_t asked) const
 // Whether one of the sources that have not answered is only slow.
 Task<bool> BlockReads::is_worth_waiting(std::vector<NodeId> silent, BlockKey key, bool ours) {
   const bool computes = std::erase(silent, topology_.self()) > 0;
-  std::vector<NodeId> asked = computes ? replicas_of(topology_, key.home).others : silent;
+  const Replicas replicas = replicas_of(topology_, key.home);
+  std::vector<NodeId> asked = computes ? replicas.others : silent;
   const std::vector<NodeId> there = co_await transfer_.who_answers(std::move(asked), key);
-  if (computes && there.size() + ours >= 2) co_return true;
+  if (computes && there.size() + ours > replicas.sets.current.size() / 2) co_return true;
   co_return std::any_of(there.begin(), there.end(),
                         [&](const NodeId& node) { return has_node(silent, node); });
 }

@@ -22,7 +22,7 @@ namespace covey {
 class BlockReads {
  public:
   BlockReads(Runtime runtime, Scope& scope, const Topology& topology, SegmentStore& segments,
-             const Coverage& coverage, BlockTransfer& transfer, PairRestorer& restorer,
+             const Coverage& coverage, BlockTransfer& transfer, StripeRestorer& restorer,
              RepairQueue& repairs);
 
   // As the functions of Blocks with these names.
@@ -50,10 +50,10 @@ class BlockReads {
   SegmentStore& segments_;
   const Coverage& coverage_;
   BlockTransfer& transfer_;
-  PairRestorer& restorer_;
+  StripeRestorer& restorer_;
   RepairQueue& repairs_;
   ReadTimes times_;
-  Semaphore computing_{8};  // each holds three blocks, beside the memory for reads
+  Semaphore computing_{8};  // each holds up to four blocks, beside the memory for reads
 };
 
 }  // namespace covey

@@ -43,7 +43,7 @@ BlockService::BlockService(Runtime runtime, Scope& scope, MemoryBudget& memory, 
       transfer_(runtime, scope, memory, peers, topology, segments),
       fetcher_(runtime, topology, segments, transfer_),
       coverage_(kv, topology, segments.index()),
-      restorer_(runtime, topology, segments, coverage_, transfer_),
+      restorer_(runtime, scope, topology, segments, coverage_, transfer_),
       debts_(runtime, scope, kv, peers, topology, segments, transfer_),
       repairs_(runtime, scope, kv, topology, segments, coverage_, transfer_, fetcher_, restorer_),
       writes_(runtime, scope, memory, peers, topology, segments, transfer_, debts_),
@@ -245,15 +245,12 @@ Result<std::string> BlockService::serve_list(const BlockMessage& message) {
   if (message.epoch > topology_.layout()->epoch)
     return fail(ErrorCode::kStale, "this node has not adopted the requested layout yet");
   size_t limit = std::min<size_t>(message.limit, kBlockIdsMax);
-  BlockList list;
   if (message.kind == BlockMessageKind::kListCut) {
     const auto after = message.after ? std::optional(message.after->version) : std::nullopt;
-    TRY(const auto rows, coverage_.rows(message.home, after, limit));
-    list.more = rows.size() == limit;
-    for (const auto& [version, row] : rows)
-      list.items.push_back({{version, 0}, row.cut ? row.pairs : 0});
-    return encode_block_list(list);
+    TRY(const BlockList cut, coverage_.list_cut(message.home, after, limit));
+    return encode_block_list(cut);
   }
+  BlockList list;
   TRY(std::vector<BlockIndex::Listed> found,
       segments_.index().list(message.home, message.after, limit));
   list.more = found.size() == limit;
@@ -287,6 +284,7 @@ Task<Status> BlockService::measure_space() {
     if (space) sum.free_bytes += space->free_bytes, sum.total_bytes += space->total_bytes;
   }
   space_ = sum;
+  co_await coverage_.find_unused_codes();
   co_return Status();
 }
 

@@ -1,6 +1,6 @@
 // BlockService: blocks replicated over the replicas of their home partition. It answers the other
 // nodes' questions about blocks and joins the parts, each of which has a header: block_writes.h,
-// block_reads.h, block_debts.h, repair_queue.h, block_transfer.h, coverage.h, pair_restorer.h,
+// block_reads.h, block_debts.h, repair_queue.h, block_transfer.h, coverage.h, stripe_restorer.h,
 // block_cache.h.
 #pragma once
 
@@ -73,7 +73,7 @@ class BlockService : public Blocks, public PeerHandler {
   BlockTransfer& transfer() { return transfer_; }
   BlockFetcher& fetcher() { return fetcher_; }
   Coverage& coverage() { return coverage_; }
-  PairRestorer& restorer() { return restorer_; }
+  StripeRestorer& restorer() { return restorer_; }
   RepairQueue& repairs() { return repairs_; }
 
   Task<Result<PeerMessage>> serve(NodeId from, PeerMessage request) override;
@@ -93,7 +93,7 @@ class BlockService : public Blocks, public PeerHandler {
   BlockTransfer transfer_;
   BlockFetcher fetcher_;
   Coverage coverage_;
-  PairRestorer restorer_;
+  StripeRestorer restorer_;
   BlockDebts debts_;
   RepairQueue repairs_;
   BlockWrites writes_;

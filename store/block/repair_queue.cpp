@@ -26,7 +26,7 @@ std::string row_of(const BlockKey& key) { return block_row_key(TableId::kBlockRe
 
 RepairQueue::RepairQueue(Runtime runtime, Scope& scope, Kv& kv, const Topology& topology,
                          SegmentStore& segments, const Coverage& coverage, BlockTransfer& transfer,
-                         BlockFetcher& fetcher, PairRestorer& restorer)
+                         BlockFetcher& fetcher, StripeRestorer& restorer)
     : runtime_(runtime),
       scope_(scope),
       kv_(kv),
@@ -147,7 +147,7 @@ Task<Result<FetchedBlock>> RepairQueue::find_copy(BlockKey key, Search& search) 
   const auto lost = co_await restorer_.lost_of(key.home, std::vector(1, key.id),
                                                runtime_.clock.after(kFetchTimeout));
   if (lost && !lost->empty())
-    co_return fail(ErrorCode::kNotFound, "two blocks of its erasure-coded group are lost");
+    co_return fail(ErrorCode::kNotFound, "too many blocks of its erasure-coded group are lost");
   co_return co_await restorer_.compute(key, runtime_.clock.after(2 * kFetchTimeout));
 }
 

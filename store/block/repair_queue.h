@@ -15,8 +15,8 @@
 #include "base/async/runtime.h"
 #include "gossip/ring/topology.h"
 #include "store/block/block_fetcher.h"
-#include "store/block/pair_restorer.h"
 #include "store/block/segment_store.h"
+#include "store/block/stripe_restorer.h"
 #include "store/meta/kv.h"
 
 namespace covey {
@@ -25,7 +25,7 @@ class RepairQueue {
  public:
   RepairQueue(Runtime runtime, Scope& scope, Kv& kv, const Topology& topology,
               SegmentStore& segments, const Coverage& coverage, BlockTransfer& transfer,
-              BlockFetcher& fetcher, PairRestorer& restorer);
+              BlockFetcher& fetcher, StripeRestorer& restorer);
 
   // This node should have the block and has no good copy: it will be fetched, soon and until it
   // comes. Of a coded version, the block is fetched that makes this node covered.
@@ -68,7 +68,7 @@ class RepairQueue {
   const Coverage& coverage_;
   BlockTransfer& transfer_;
   BlockFetcher& fetcher_;
-  PairRestorer& restorer_;
+  StripeRestorer& restorer_;
   BlockKey cursor_;
   uint64_t size_ = 0, repaired_ = 0;
   bool fresh_ = false;  // there are new ones

@@ -1,5 +1,7 @@
 #include "store/block/verify.h"
 
+#include "store/block/block_loads.h"
+
 namespace covey {
 
 Task<Result<std::string>> verify_copies(SegmentStore& segments, const Coverage& coverage,
@@ -10,8 +12,10 @@ Task<Result<std::string>> verify_copies(SegmentStore& segments, const Coverage& 
   for (const BlockId& id : ids) {
     const BlockKey key{home, id};
     std::vector<BlockId> to_read(1, id);
-    if (coverage.is_possible() && !index.has(key))
-      for (const BlockId& other : others_of(id)) to_read.push_back(other);
+    if (coverage.is_possible() && !index.has(key) && coverage.is_covered(key)) {
+      to_read = relatives_of(id);
+      co_await load_blocks(index, home, to_read);
+    }
     for (const BlockId& one : to_read) {
       const BlockKey copy{home, one};
       if (!index.has(copy)) continue;

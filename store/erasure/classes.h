@@ -9,7 +9,7 @@
 namespace covey {
 
 struct StorageProfile {
-  bool coded = false;  // two halves and their XOR, in place of three copies
+  bool coded = false;  // one column on each replica, in place of full copies
   bool slow = false;   // in slow folders, where a box has any
   bool operator==(const StorageProfile&) const = default;
 };

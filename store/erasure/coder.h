@@ -1,9 +1,9 @@
 // Coder: trades this node's copies of a version for its column, and back.
 //
 // A replica first *prepares*: it reads its column, or computes it, and writes a row. It *cuts* the
-// version down when both other replicas say that they have prepared, too. Nobody is told to drop
+// version down when all other replicas say that they have prepared, too. Nobody is told to drop
 // anything: each replica asks for itself. docs/internals/adr/0020-erasure-coding.md has the rules,
-// and what is lost without each.
+// and what is lost without each. A conversion to the other code takes the same two steps.
 //
 // Loop thread only. One call at a time, apart from has_column().
 #pragma once
@@ -30,10 +30,15 @@ class Coder {
   // Errors of all: kCancelled, kStale (the layout has changed, or the version was dropped),
   // kNotFound (a block is lost), kUnavailable, kNoSpace, kOverloaded, kCorrupt, kIo.
   Task<Status> prepare(PartitionId home, Coding coding);
-  // Cuts down those of them that all three have prepared, and returns the bytes that this frees.
+  struct Cut {
+    size_t confirmed = 0;          // versions that all replicas have prepared
+    uint64_t freed_bytes = 0;      // of full copies
+    uint64_t converted_bytes = 0;  // of objects that had the other code
+  };
+  // Cuts down those of them that all replicas have prepared.
   // `tells`: the others hear that it is worth asking.
-  Task<Result<uint64_t>> cut(PartitionId home, std::vector<Coding> codings, bool tells);
-  // Gets both data blocks of each pair back.
+  Task<Result<Cut>> cut(PartitionId home, std::vector<Coding> codings, bool tells);
+  // Gets all data blocks back.
   Task<Status> undo(PartitionId home, Coding coding);
   Task<Status> move_to_slow(PartitionId home, VersionId version);
 
@@ -46,10 +51,12 @@ class Coder {
 
  private:
   const BlockIndex& index() const { return blocks_.segments().index(); }
-  std::optional<uint8_t> column_at(PartitionId home, uint32_t epoch) const;
+  std::optional<uint8_t> column_at(PartitionId home, uint32_t epoch, ErasureCode code) const;
+  std::vector<BlockId> share_of(PartitionId home, const Coding& coding, uint8_t column) const;
   Task<Status> bring_here(BlockKey key);
   Task<Result<std::string>> ask(NodeId node, ErasureMessage message);
-  Task<Result<uint64_t>> cut_one(PartitionId home, uint32_t epoch, Coding coding);
+  Task<Status> cut_one(PartitionId home, uint32_t epoch, Coding coding, Cut& total);
+  Task<Status> move_out(PartitionId home, std::vector<BlockIndex::Listed> kept, bool slow);
 
   Runtime runtime_;
   Kv& kv_;

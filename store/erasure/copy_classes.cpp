@@ -4,6 +4,7 @@
 
 #include "store/block/block_loads.h"
 #include "store/block/block_rows.h"
+#include "store/block/coded_rows.h"
 #include "store/objects/tables/keys.h"
 #include "store/quorum/replicas.h"
 #include "store/register/entry.h"
@@ -38,12 +39,13 @@ Task<void> CopyClasses::tell() {
   }
 }
 
-// Only beside blocks: the row goes when they go.
+// Only beside blocks or the row of a coded version: this row goes when they go.
 Task<Status> CopyClasses::keep(PartitionId home, std::vector<CopyClass> copies) {
   for (const CopyClass& one : copies) co_await load_version(index_, home, one.version);
   WriteBatch batch;
   for (const CopyClass& one : copies) {
-    if (!index_.first_of(home, one.version)) continue;
+    if (!index_.first_of(home, one.version) && !read_coded_rows(kv_, home, one.version).any())
+      continue;
     std::string key = version_row_key(TableId::kCopyClasses, home, one.version);
     key.append(one.holder.view());
     std::string value = std::string(one.owner.view()) + one.storage_class;

@@ -6,6 +6,7 @@
 
 #include "base/core/ids.h"
 #include "base/core/result.h"
+#include "gossip/ring/columns.h"
 
 namespace covey {
 
@@ -14,8 +15,9 @@ inline constexpr size_t kErasureItemsMax = 1024;  // in one message
 // A version that is to be coded.
 struct Coding {
   VersionId version;
-  uint32_t pairs = 0;
+  uint32_t blocks = 0;  // from the first on
   bool slow = false;
+  ErasureCode code = ErasureCode::kNarrow;
 };
 
 // A copy in another partition that shares the blocks of `version`.
@@ -29,7 +31,7 @@ struct ErasureMessage {
   enum class Kind : uint8_t {
     // Reply: '1' for each of `codings` whose column the node has, under this very epoch.
     kHasColumn = 1,
-    // The sender has heard that of both others. It is no command: the node asks for itself.
+    // The sender has heard that of all others. It is no command: the node asks for itself.
     kAllHave = 2,
     kCopyClasses = 3,
   };

@@ -14,6 +14,7 @@ struct WantedProfile {
   bool named = false;  // an object uses them
   StorageProfile profile{true, true};
   uint32_t blocks = 0;  // as far as this replica's rows tell; 0: only copies elsewhere use them
+  uint64_t bytes = 0;   // likewise
 
   void add(StorageProfile of_user, uint32_t used_blocks) {
     named = true, blocks = std::max(blocks, used_blocks);
@@ -24,18 +25,24 @@ struct WantedProfile {
 struct ErasureFacts {
   WantedProfile wanted;
   std::vector<BlockIndex::Listed> blocks;
-  std::optional<CodedRow> row;
-  std::optional<uint8_t> column;
+  CodedRows rows;
+  ErasureCode code = ErasureCode::kNarrow;  // of the layout
+  std::optional<uint8_t> column;            // under that code
   bool any_class_coded = false;
 };
 
 struct ErasurePlan {
   enum class Step { kNothing, kCode, kUndo } step = Step::kNothing;
-  uint32_t pairs = 0;  // to code, or to undo
+  uint32_t blocks = 0;  // to code, or to undo
   bool slow = false;
-  // About half of the bytes in pairs: what coding has freed here, or would free.
-  uint64_t half_bytes = 0;
-  bool is_cut = false;
+  bool converts = false;  // the step replaces the other code
+  // Estimates, because the sizes of other replicas' blocks are not known here.
+  uint64_t data_bytes = 0;      // in the stripes that exist, or else in those that would
+  uint64_t unpaired_bytes = 0;  // of those, a last block that has no partner
+  uint64_t column_bytes = 0;    // this node's share of them
+
+  // What coding has freed here, or would free.
+  uint64_t saved_bytes() const { return data_bytes - std::min(data_bytes, column_bytes); }
 };
 
 ErasurePlan plan_erasure(const ErasureFacts& facts);

@@ -30,7 +30,9 @@ void ProfileWalk::add_extent(const rows::Extent& extent, const std::string& stor
   }
   const auto wanted = profiles_.find(version);
   const uint64_t last = (extent.offset() + extent.size() - 1) / extent.block_bytes();
-  if (wanted != profiles_.end()) wanted->second.add(profile, static_cast<uint32_t>(last + 1));
+  if (wanted == profiles_.end()) return;
+  wanted->second.add(profile, static_cast<uint32_t>(last + 1));
+  wanted->second.bytes = std::max(wanted->second.bytes, extent.offset() + extent.size());
 }
 
 Task<Status> ProfileWalk::add_object(std::string_view row, bool available) {

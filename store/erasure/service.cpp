@@ -9,6 +9,7 @@
 #include "gossip/ring/columns.h"
 #include "store/block/block_loads.h"
 #include "store/block/block_rows.h"
+#include "store/erasure/version_pages.h"
 #include "store/meta/node_rows.h"
 #include "store/meta/range_scan.h"
 #include "store/quorum/replicas.h"
@@ -22,11 +23,13 @@ constexpr WorkLimits kErasureLimits{.rest_max = std::chrono::seconds(2),
 // A count takes a 20th of the time, or a 200th while it only serves `covey status`.
 constexpr int kPausesPerCount = 20, kIdlePausesPerCount = 200;
 constexpr Duration kFirstIdleCountWithin = std::chrono::hours(24);
-constexpr size_t kErasureVersionsAtOnce = 65536;  // about 5 MiB; for more the rows are read again
-constexpr size_t kErasureBlocksAtOnce = 1024;
+constexpr size_t kRowsForgottenAtOnce = 1024;
 constexpr size_t kPreparedMax = 256;
 constexpr uint64_t kPreparedBytesMax = 128 * kMiB;
 constexpr size_t kCodingHintsMax = 1024;
+constexpr Duration kAwaitOthersMin = std::chrono::minutes(1);
+constexpr Duration kCompactionStep = std::chrono::seconds(10);  // it frees a segment in less
+constexpr uint64_t kLowSpaceShare = 8;                          // of the disks is free
 
 constexpr std::string_view kCodableRow = "codable-bytes";
 
@@ -82,14 +85,22 @@ ErasureFigures ErasureService::figures() const {
     const ErasureFigures& one = counted_[home];
     sum.freed_bytes += one.freed_bytes, sum.codable_bytes += one.codable_bytes;
     sum.to_free_bytes += one.to_free_bytes, sum.to_undo_bytes += one.to_undo_bytes;
-    sum.to_move_bytes += one.to_move_bytes;
-    if (one.freed_bytes == 0) continue;
-    const std::vector<NodeId> replicas = deps_.topology.layout()->current.replicas(home);
-    const auto live = static_cast<size_t>(
-        std::count_if(replicas.begin(), replicas.end(),
-                      [this](const NodeId& node) { return deps_.topology.alive(node); }));
-    sum.coded_bytes += 2 * one.freed_bytes / std::max<size_t>(live, 1);
-    if (live < replicas.size()) sum.at_risk_bytes += 2 * one.freed_bytes;
+    sum.to_move_bytes += one.to_move_bytes, sum.column_bytes += one.column_bytes;
+    if (one.coded_bytes == 0) continue;
+    const auto state = deps_.topology.layout();
+    size_t live = 0, down = 0, narrow_down = 0;
+    for (const NodeId& node : state->current.replicas(home)) {
+      const bool is_live = deps_.topology.alive(node);
+      ++(is_live ? live : down);
+      const uint8_t column = column_of(state->current, home, node).value_or(0);
+      if (!is_live && column < all_columns(ErasureCode::kNarrow)) ++narrow_down;
+    }
+    sum.coded_bytes += one.coded_bytes / std::max<size_t>(live, 1);
+    sum.to_convert_bytes += one.to_convert_bytes / std::max<size_t>(live, 1);
+    const uint64_t converted = one.coded_bytes - std::min(one.coded_bytes, one.to_convert_bytes);
+    const bool is_wide = code_of(state->current) == ErasureCode::kWide;
+    if (narrow_down > 0) sum.at_risk_bytes += is_wide ? one.to_convert_bytes : converted;
+    if (down > 1) sum.at_risk_bytes += is_wide ? converted : one.to_convert_bytes;
   }
   return sum;
 }
@@ -101,13 +112,15 @@ JobProgress ErasureService::progress() const {
   const std::pair<uint64_t, const char*> parts[] = {
       {now.freed_bytes, "freed by erasure coding"},
       {now.to_free_bytes, "left to free"},
+      {now.to_convert_bytes, "to convert"},
       {now.to_undo_bytes, "of full copies to restore"},
       {now.to_move_bytes, "to move to slow disks"}};
   for (const auto& [bytes, what] : parts)
     if (bytes > 0)
       progress.doing +=
           fmt::format("{}{} {}", progress.doing.empty() ? "" : ", ", human_size(bytes), what);
-  if (now.to_free_bytes + now.to_undo_bytes > 0 && !waits_.empty()) progress.doing += "; " + waits_;
+  if (now.to_free_bytes + now.to_convert_bytes + now.to_undo_bytes > 0 && !waits_.empty())
+    progress.doing += "; " + waits_;
   return progress;
 }
 
@@ -117,7 +130,7 @@ Job ErasureService::job() {
   job.pass = [this](Scope&) { return pass(); };
   job.pause = every(kErasureLookEvery);
   job.due = [this] {
-    return changed_ || deps_.runtime.clock.now() >= next_pass_ ||
+    return has_changed() || deps_.runtime.clock.now() >= next_pass_ ||
            (!hints_.empty() && !classes_.is_paused());
   };
   job.progress = [this] { return progress(); };
@@ -125,14 +138,22 @@ Job ErasureService::job() {
   return job;
 }
 
+bool ErasureService::has_changed() const {
+  const Layout& layout = deps_.topology.layout()->current;
+  return changed_ || (coverage().is_possible() &&
+                      (layout.copies != replicas_ || layout.tolerance != tolerance_));
+}
+
 Task<Status> ErasureService::pass() {
   budget_.begin();
   budget_.set_open(!classes_.is_paused());
-  const bool is_due = std::exchange(changed_, false) || deps_.runtime.clock.now() >= next_pass_;
+  const bool is_due = has_changed() || deps_.runtime.clock.now() >= next_pass_;
+  const auto state = deps_.topology.layout();
+  changed_ = false, replicas_ = state->current.copies, tolerance_ = state->current.tolerance;
   if (is_due) failed_ = Status(), waits_.clear(), slow_is_full_ = is_full_ = false;
   Status done = co_await follow_hints();
   if (done && is_due) done = co_await count_and_work();
-  prepared_.clear(), prepared_bytes_ = 0;
+  prepared_.clear(), prepared_bytes_ = lead_bytes_ = 0;
   if (!done && !done.is(ErrorCode::kCancelled)) co_return done;
   co_return failed_;
 }
@@ -166,9 +187,11 @@ Task<Status> ErasureService::count_and_work() {
   co_await copies_.tell();
   const int pauses = any_ == StorageProfile() ? kIdlePausesPerCount : kPausesPerCount;
   next_pass_ = std::max(next_pass_, began + pauses * (deps_.runtime.clock.now() - began));
+  period_ = next_pass_ - began;
   for (PartitionId home = 0; home < counted_.size() && !classes_.is_paused(); ++home) {
     const ErasureFigures& left = counted_[home];
-    if (left.to_free_bytes + left.to_undo_bytes + left.to_move_bytes == 0) continue;
+    if (left.to_free_bytes + left.to_convert_bytes + left.to_undo_bytes + left.to_move_bytes == 0)
+      continue;
     CO_TRY_STATUS(note(co_await visit(home, true)));
   }
   coder_.compact_thinned();
@@ -184,42 +207,59 @@ Status ErasureService::note(Status done) {
   return {};
 }
 
-// Those that can have a profile. True: there are more.
-Task<Result<bool>> ErasureService::next_versions(PartitionId home, std::optional<BlockId>& after,
-                                                 WantedProfiles& profiles) {
-  const SegmentStore& segments = deps_.blocks.segments();
-  const bool single_blocks = deps_.blocks.coverage().is_possible() || segments.has_slow_dirs();
-  while (profiles.size() < kErasureVersionsAtOnce) {
-    if (deps_.scope.stop_requested()) co_return fail(ErrorCode::kCancelled);
-    CO_TRY(const std::vector<BlockIndex::Listed> some,
-           co_await read_places(segments.index(), home, after, kErasureBlocksAtOnce));
-    for (const BlockIndex::Listed& one : some)
-      if (one.id.index > 0 || (single_blocks && one.bytes >= kSlowBodyBytesMin))
-        profiles[one.id.version];
-    if (some.size() < kErasureBlocksAtOnce) co_return false;
-    after = some.back().id;
-    if (profiles.contains(after->version)) after->index = UINT32_MAX;
-    co_await deps_.runtime.loop.yield();
-  }
-  co_return true;
-}
-
 Result<ErasureService::Work> ErasureService::look_at(PartitionId home, const VersionId& version,
                                                      const WantedProfile& wanted) {
   const SegmentStore& segments = deps_.blocks.segments();
-  const Coverage& coverage = deps_.blocks.coverage();
-  ErasureFacts facts{wanted, {}, std::nullopt, coverage.column(home), any_.coded};
+  const ErasureCode code = code_of(deps_.topology.layout()->current);
+  ErasureFacts facts{
+      wanted, {}, coverage().rows(home, version), code, coverage().column(home, code), any_.coded};
   TRY(facts.blocks, segments.index().blocks_of(home, version));
-  if (coverage.is_possible()) facts.row = coverage.row(home, version);
   Work work;
   work.plan = plan_erasure(facts);
-  work.coding = {version, work.plan.pairs, work.plan.slow};
+  work.coding = {version, work.plan.blocks, work.plan.slow, code};
+  work.is_cut = facts.rows.is_cut(), work.has_blocks = !facts.blocks.empty();
   // What is about to be cut down moves then.
   if (!work.plan.slow || !segments.has_slow_dirs() || work.plan.step == ErasurePlan::Step::kCode)
     return work;
   for (const BlockIndex::Listed& one : facts.blocks)
     if (segments.options().tier_of(one.dir) == Tier::kFast) work.to_move_bytes += one.bytes;
   return work;
+}
+
+// Work counts as at least a byte, so that its partition is visited.
+void ErasureService::Work::add_to(ErasureFigures& figures) const {
+  (is_cut ? figures.freed_bytes : figures.codable_bytes) += plan.saved_bytes();
+  if (is_cut) {
+    figures.coded_bytes += plan.data_bytes, figures.column_bytes += plan.column_bytes;
+    figures.unpaired_bytes += plan.unpaired_bytes;
+  }
+  if (plan.step == ErasurePlan::Step::kCode && plan.converts)
+    figures.to_convert_bytes += std::max<uint64_t>(plan.data_bytes, kCopiesMax);
+  else if (plan.step == ErasurePlan::Step::kCode)
+    figures.to_free_bytes += std::max<uint64_t>(is_cut ? 0 : plan.saved_bytes(), 1);
+  if (plan.step == ErasurePlan::Step::kUndo)
+    figures.to_undo_bytes += std::max<uint64_t>(is_cut ? plan.saved_bytes() : 0, 1);
+  figures.to_move_bytes += to_move_bytes;
+}
+
+// A node that has only the row of a version may never hear that the version was dropped, because
+// the search for orphans follows blocks.
+Task<Status> ErasureService::forget_gone(PartitionId home, std::vector<BlockId> unused) {
+  StripeRestorer& restorer = deps_.blocks.restorer();
+  for (size_t at = 0; at < unused.size() && why_no_coding(home).empty(); at += kPreparedMax) {
+    const std::vector<BlockId> some(unused.data() + at,
+                                    unused.data() + std::min(unused.size(), at + kPreparedMax));
+    const TimePoint deadline = deps_.runtime.clock.after(kAwaitOthersMin);
+    CO_TRY(std::vector<BlockId> gone, co_await restorer.lost_of(home, some, deadline));
+    const std::vector<BlockId> given_back = co_await restorer.given_back_of(home, some, deadline);
+    gone.insert(gone.end(), given_back.begin(), given_back.end());
+    for (const BlockId& id : gone) {
+      WriteBatch batch;
+      for (const ErasureCode code : kErasureCodes) Coverage::forget(batch, home, id.version, code);
+      CO_TRY_STATUS(deps_.kv.write_unlogged(std::move(batch)));
+    }
+  }
+  co_return Status();
 }
 
 Task<Status> ErasureService::visit(PartitionId home, bool works) {
@@ -229,30 +269,28 @@ Task<Status> ErasureService::visit(PartitionId home, bool works) {
   bool tells = !works && *std::find_if(replicas.all.begin(), replicas.all.end(), is_live) ==
                              deps_.topology.self();
   ErasureFigures fresh;
-  std::optional<BlockId> after;
+  VersionPages pages(deps_.runtime.loop, deps_.scope, deps_.kv, deps_.blocks, home);
   for (bool more = true; more; tells = false) {
     WantedProfiles profiles;
-    CO_TRY(more, co_await next_versions(home, after, profiles));
+    CO_TRY(more, co_await pages.next(profiles));
     ProfileWalk walk(deps_.runtime.loop, deps_.kv, classes_, copies_, home, profiles, tells);
     if (any_ != StorageProfile() && (tells || !profiles.empty())) {
       CO_TRY_STATUS(co_await walk.run(deps_.scope));
     }
     size_t seen = 0;
+    std::vector<BlockId> unused;
     for (const auto& one : profiles) {
       if (++seen % kPreparedMax == 0) co_await deps_.runtime.loop.yield();
-      if (changed_ || deps_.scope.stop_requested()) co_return fail(ErrorCode::kCancelled);
+      if (has_changed() || deps_.scope.stop_requested()) co_return fail(ErrorCode::kCancelled);
       CO_TRY(const Work work,
              co_await deps_.kv.read([&] { return look_at(home, one.first, one.second); }));
-      const ErasurePlan& plan = work.plan;
-      (plan.is_cut ? fresh.freed_bytes : fresh.codable_bytes) += plan.half_bytes;
-      // At least a byte, so that the partition is visited.
-      if (plan.step == ErasurePlan::Step::kCode)
-        fresh.to_free_bytes += std::max<uint64_t>(plan.half_bytes, 1);
-      if (plan.step == ErasurePlan::Step::kUndo)
-        fresh.to_undo_bytes += plan.is_cut ? std::max<uint64_t>(plan.half_bytes, 1) : 1;
-      fresh.to_move_bytes += work.to_move_bytes;
+      work.add_to(fresh);
+      if (!work.has_blocks && !one.second.named) unused.push_back({one.first, 0});
       if (!works) continue;
       CO_TRY_STATUS(co_await work_on(home, work));
+    }
+    if (!works) {
+      CO_TRY_STATUS(note(co_await forget_gone(home, std::move(unused))));
     }
   }
   if (works) co_return co_await cut_prepared(home);
@@ -275,9 +313,12 @@ Task<Status> ErasureService::work_on(PartitionId home, Work work) {
   if (plan.step == ErasurePlan::Step::kUndo && !is_full_ && !deps_.topology.layout()->joint()) {
     const Status undone = co_await coder_.undo(home, work.coding);
     is_full_ = undone.is(ErrorCode::kNoSpace);
-    if (undone) take_off(left.to_undo_bytes, plan.is_cut ? plan.half_bytes : 1);
-    if (undone && plan.is_cut)
-      take_off(left.freed_bytes, plan.half_bytes), left.codable_bytes += plan.half_bytes;
+    ErasureFigures share;
+    if (undone) work.add_to(share);
+    take_off(left.to_undo_bytes, share.to_undo_bytes),
+        take_off(left.freed_bytes, share.freed_bytes);
+    take_off(left.coded_bytes, share.coded_bytes), take_off(left.column_bytes, share.column_bytes);
+    left.codable_bytes += share.freed_bytes;
     CO_TRY_STATUS(note(undone));
   }
   if (work.to_move_bytes > 0 && !slow_is_full_) {
@@ -294,24 +335,77 @@ Task<Status> ErasureService::work_on(PartitionId home, Work work) {
   const Status prepared = co_await coder_.prepare(home, work.coding);
   is_full_ = prepared.is(ErrorCode::kNoSpace);
   if (!prepared) co_return note(prepared);
-  prepared_.push_back(work.coding), prepared_bytes_ += plan.half_bytes;
-  if (prepared_.size() < kPreparedMax && prepared_bytes_ < kPreparedBytesMax) co_return Status();
+  prepared_.push_back(work.coding), prepared_bytes_ += plan.data_bytes / 2;
+  if (plan.converts) lead_bytes_ += plan.data_bytes;
+  if (prepared_.size() < kPreparedMax && prepared_bytes_ < kPreparedBytesMax &&
+      lead_bytes_ <= allowed_lead())
+    co_return Status();
   co_return co_await cut_prepared(home);
 }
 
-void ErasureService::count_freed(PartitionId home, uint64_t bytes) {
-  if (home >= counted_.size()) return;
+// Returns the number of versions that all replicas have prepared. Errors: kCancelled.
+Task<Result<size_t>> ErasureService::cut(PartitionId home, std::vector<Coding> codings,
+                                         bool tells) {
+  const Result<Coder::Cut> done = co_await coder_.cut(home, std::move(codings), tells);
+  if (!done) {
+    CO_TRY_STATUS(note(std::unexpected(done.error())));
+    co_return 0;
+  }
+  if (home >= counted_.size()) co_return done->confirmed;
   ErasureFigures& figures = counted_[home];
-  figures.freed_bytes += bytes;
-  take_off(figures.codable_bytes, bytes), take_off(figures.to_free_bytes, bytes);
+  const uint64_t freed = done->freed_bytes,
+                 columns = data_columns(code_of(deps_.topology.layout()->current));
+  figures.freed_bytes += freed;
+  figures.coded_bytes += freed * columns / (columns - 1),
+      figures.column_bytes += freed / (columns - 1);
+  take_off(figures.codable_bytes, freed), take_off(figures.to_free_bytes, freed);
+  take_off(figures.to_convert_bytes, done->converted_bytes);
+  co_return done->confirmed;
 }
 
 Task<Status> ErasureService::cut_prepared(PartitionId home) {
   prepared_bytes_ = 0;
-  const Result<uint64_t> freed = co_await coder_.cut(home, std::exchange(prepared_, {}), true);
-  count_freed(home, freed.value_or(0));
-  CO_TRY_STATUS(note(freed ? Status() : std::unexpected(freed.error())));
-  co_return co_await follow_hints();
+  std::vector<Coding> last = std::exchange(prepared_, {});
+  const bool converts = lead_bytes_ > 0 && !last.empty();
+  CO_TRY(const size_t confirmed, co_await cut(home, last, true));
+  if (confirmed > 0) lead_bytes_ = 0;
+  CO_TRY_STATUS(co_await follow_hints());
+  if (!converts) co_return Status();
+  CO_TRY_STATUS(co_await await_others(home, std::move(last)));
+  co_return co_await await_compaction();
+}
+
+uint64_t ErasureService::allowed_lead() const {
+  return std::min(lead_bytes_max, deps_.blocks.usage().free_bytes / 4);
+}
+
+// The slowest replica never waits. Another one may be between two passes, so the limit is twice
+// their period. The next pass then repeats the versions that the others may have missed.
+Task<Status> ErasureService::await_others(PartitionId home, std::vector<Coding> last) {
+  const Duration patience = std::max(2 * period_, kAwaitOthersMin);
+  for (TimePoint until = deps_.runtime.clock.after(patience); lead_bytes_ > allowed_lead();) {
+    const bool go_on = co_await deps_.scope.sleep(deps_.runtime.clock, kErasureLookEvery / 4);
+    if (!hints_.empty()) until = deps_.runtime.clock.after(patience);
+    if (!go_on || has_changed() || deps_.runtime.clock.now() >= until)
+      co_return fail(ErrorCode::kCancelled);
+    CO_TRY_STATUS(co_await follow_hints());
+    CO_TRY(const size_t confirmed, co_await cut(home, last, true));
+    if (confirmed > 0 || !why_no_coding(home).empty()) lead_bytes_ = 0;
+  }
+  co_return Status();
+}
+
+// Old columns are spread over many segments, which would not be half empty for a long time.
+Task<Status> ErasureService::await_compaction() {
+  for (uint64_t garbage = UINT64_MAX;;) {
+    const Blocks::Usage usage = deps_.blocks.usage();
+    if (usage.free_bytes >= usage.total_bytes / kLowSpaceShare ||
+        usage.reclaimable_bytes >= std::exchange(garbage, usage.reclaimable_bytes))
+      co_return Status();
+    coder_.compact_thinned();
+    const bool go_on = co_await deps_.scope.sleep(deps_.runtime.clock, kCompactionStep);
+    if (!go_on || has_changed()) co_return fail(ErrorCode::kCancelled);
+  }
 }
 
 Task<Status> ErasureService::follow_hints() {
@@ -319,9 +413,7 @@ Task<Status> ErasureService::follow_hints() {
     if (deps_.scope.stop_requested()) co_return fail(ErrorCode::kCancelled);
     ErasureMessage hint = std::move(hints_.front());
     hints_.pop_front();
-    const Result<uint64_t> freed = co_await coder_.cut(hint.home, std::move(hint.codings), false);
-    count_freed(hint.home, freed.value_or(0));
-    CO_TRY_STATUS(note(freed ? Status() : std::unexpected(freed.error())));
+    CO_TRY_STATUS(co_await cut(hint.home, std::move(hint.codings), false));
   }
   co_return Status();
 }
@@ -329,9 +421,9 @@ Task<Status> ErasureService::follow_hints() {
 // Of a partition that this node has left, or is the arbiter of, once its blocks are handed over.
 Task<Status> ErasureService::forget_rows_of(PartitionId home) {
   counted_[home] = {};
-  for (const TableId table : {TableId::kCoded, TableId::kCopyClasses}) {
+  for (const TableId table : {TableId::kCoded, TableId::kCodedWide, TableId::kCopyClasses}) {
     for (RangeScan scan(deps_.kv, block_row_prefix(table, home)); !scan.done();) {
-      CO_TRY(const RangeScan::Page page, co_await scan.next(kErasureBlocksAtOnce));
+      CO_TRY(const RangeScan::Page page, co_await scan.next(kRowsForgottenAtOnce));
       if (deps_.blocks.segments().index().bytes_of(home) > 0 ||
           replicas_of(deps_.topology, home).self_keeps_blocks)
         break;

@@ -49,11 +49,12 @@ enum class TableId : uint8_t {
   kRefused =
       0x43,  // store/block: version ids whose blocks were reclaimed and may never be named again
   kBlockRepairs = 0x44,  // store/block: as kBlockDebts: blocks that this node lacks and looks for
-  kCoded = 0x45,         // store/block: home u16 BE, version id -> CodedRow
+  kCoded = 0x45,         // store/block: home u16 BE, version id -> CodedRow, for 2+1
   kCopyClasses = 0x46,   // store/erasure: home u16 BE, version id, holder -> owner, storage class
   kCache = 0x47,         // store/block: as kBlockIndex, of the blocks in a gateway's cache
   kExpiringRefusals = 0x48,  // store/block: segment id, home u16 BE, version id -> segment ids
   kBlockCounts = 0x49,       // store/block: segment id or home u16 BE -> bytes (saved_counts.h)
+  kCodedWide = 0x4a,         // store/block: as kCoded, for 3+2
   kNode =
       0x50,  // this node's own: boot epoch, adopted layout, what it remembers of peers' sequences
 };

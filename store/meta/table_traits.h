@@ -54,12 +54,16 @@ constexpr TableTraits traits_of(TableId table) {
     case TableId::kPositions:
     case TableId::kUsages: return {.exists = true, .purged = true};
 
+    // A node that returns to a partition, also with a new id, must not rely on a code that the
+    // others have dropped. It adopts their rows instead.
+    case TableId::kCoded:
+    case TableId::kCodedWide: return {.exists = true, .purged = true};
+
     case TableId::kBlockIndex:
     case TableId::kBlockDebts:
     case TableId::kSegments:
     case TableId::kRefused:
     case TableId::kExpiringRefusals:
-    case TableId::kCoded:
     case TableId::kCopyClasses:
     case TableId::kCache:
     case TableId::kBlockRepairs: return {.exists = true, .of_blocks = true};

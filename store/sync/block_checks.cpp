@@ -42,6 +42,8 @@ BlockGaps BlockChecks::gaps() const {
   const auto layout = topology_.layout();
   const bool is_trusted = trusts_disks();
   for (PartitionId p = 0; layout && p < layout->current.partitions(); ++p) {
+    if (layout->has_extra_copies() && coverage_.may_use(p, ErasureCode::kNarrow))
+      gaps.narrow.insert(p);
     const State now = state(p);
     if ((now == State::kComplete && is_trusted) ||
         !has_node(layout->current.replicas(p), topology_.self()))

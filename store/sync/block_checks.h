@@ -3,8 +3,9 @@
 // A partition is complete when a catch-up (block_repair.h) has found every block here that its
 // objects need, and this node has lost none of its blocks since that catch-up began. A complete
 // replica may still lack a later write that it has not acknowledged. So a quorum of complete
-// replicas has every acknowledged block, or both other blocks of its pair. That holds
-// with an arbiter, too, which drops only what all data nodes have.
+// replicas has every acknowledged block, or enough other blocks of its stripe. That holds with an
+// arbiter, too, which drops only what all data nodes have. For narrow stripes on five replicas, see
+// BlockGaps::narrow.
 //
 // After a start no partition is complete. One that was complete at the checkpoint only needs a
 // check of what has changed since (changed_blocks.h).
@@ -19,6 +20,7 @@
 
 #include "gossip/ring/outage.h"
 #include "gossip/ring/topology.h"
+#include "store/block/coverage.h"
 #include "store/block/segment_store.h"
 
 namespace covey {
@@ -26,8 +28,8 @@ namespace covey {
 class BlockChecks {
  public:
   // Everything outlives it.
-  BlockChecks(const Topology& topology, SegmentStore& segments)
-      : topology_(topology), segments_(segments) {}
+  BlockChecks(const Topology& topology, SegmentStore& segments, const Coverage& coverage)
+      : topology_(topology), segments_(segments), coverage_(coverage) {}
 
   // Counters that rise when a block of the partition is bad or missing, and when any file is.
   struct Losses {
@@ -72,6 +74,7 @@ class BlockChecks {
 
   const Topology& topology_;
   SegmentStore& segments_;
+  const Coverage& coverage_;
   std::map<PartitionId, Check> checks_;
 };
 

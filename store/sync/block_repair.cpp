@@ -19,7 +19,7 @@ namespace {
 
 // After a call's deadline, for blocks that are on their way then: they would have to come again.
 constexpr Duration kLastOnesWithin = std::chrono::seconds(5);
-constexpr size_t kCutAtOnce = 16;  // versions, of up to 2,500 pairs each
+constexpr size_t kCutAtOnce = 16;  // versions, of up to 2,500 stripes each
 constexpr Duration kQuickAnswerWithin = std::chrono::seconds(2);
 constexpr size_t kCheckedAtOnce = 64;  // consecutive blocks of a version
 constexpr size_t kSmallBlocksAtOnce = 12;
@@ -66,7 +66,7 @@ BlockRepair::BlockRepair(Runtime runtime, Kv& kv, const Topology& topology, Bloc
       blocks_(blocks),
       turns_(runtime.clock),
       hand_over_(runtime, topology, blocks),
-      checks_(topology, blocks.segments()) {}
+      checks_(topology, blocks.segments(), blocks.coverage()) {}
 
 uint64_t BlockRepair::estimate(PartitionId partition) const {
   return blocks_.segments().index().bytes_of(partition);
@@ -118,7 +118,7 @@ std::unique_ptr<BlockRepair::Place> BlockRepair::take_place(PartitionId partitio
 }
 
 Task<Status> BlockRepair::from_all(CatchUp& run, size_t& silent) {
-  // Of all first: a node that has not cut a version down yet would bring both blocks of each pair.
+  // Of all first: a node that has not cut a version down yet would bring all data blocks.
   for (const NodeId& node : run.others)
     if (topology_.alive(node)) (void)co_await adopt_cut(run, node, kQuickAnswerWithin);
   for (const NodeId& node : run.others) {
@@ -267,30 +267,30 @@ Task<Status> BlockRepair::adopt_cut(CatchUp& run, NodeId node, Duration within) 
   co_return Status();
 }
 
-// The pairs that this node knows of by itself: the replica that would list them may be silent.
+// The stripes that this node knows of by itself: the replica that would list them may be silent.
 Task<Status> BlockRepair::complete_cut(CatchUp& run) {
   for (Walk& walk = run.place->own_cut; !walk.whole;) {
     CO_TRY_STATUS(still(run));
     const auto after = walk.after ? std::optional(walk.after->version) : std::nullopt;
-    auto next_rows = [&] { return blocks_.coverage().rows(run.partition, after, kCutAtOnce); };
+    auto next_rows = [&] { return list_coded_rows(kv_, run.partition, after, kCutAtOnce); };
     CO_TRY(const auto rows, co_await kv_.read(next_rows));
     for (const auto& one : rows)
       co_await load_version(blocks_.segments().index(), run.partition, one.first);
     std::vector<Wanted> wanted;
-    for (const auto& [version, row] : rows)
-      for (uint32_t pair = 0; row.cut && pair < row.pairs; ++pair)
-        want(run.partition, {block_of(version, pair, 0), kBlockBytes}, wanted);
+    for (const auto& [version, coded] : rows)
+      for (const ErasureCode code : kErasureCodes)
+        for (uint32_t i = 0; coded.is_cut() && i < coded.blocks(code); i += data_columns(code))
+          want(run.partition, {{version, i}, kBlockBytes}, wanted);
     for (Wanted& one : wanted) one.listed = false;
     CO_TRY_STATUS(co_await fetch_all(run, topology_.self(), std::move(wanted)));
-    if (!rows.empty()) walk.after = BlockId{rows.back().first};
+    if (!rows.empty()) walk.after = BlockId{rows.rbegin()->first};
     walk.whole = rows.size() < kCutAtOnce;
     co_await runtime_.loop.yield();
   }
   co_return Status();
 }
 
-// After the loss of two boxes every coded pair is lost. Trying each would take longer than a call
-// may.
+// After too many failures every stripe is lost. Trying each would take longer than a call may.
 Task<void> BlockRepair::leave_out_lost(const CatchUp& run, std::vector<Wanted>& wanted) {
   std::vector<BlockId> ids;
   for (const Wanted& one : wanted)
@@ -540,7 +540,8 @@ Task<Status> BlockRepair::check_named(CatchUp& run, NamedBlocks::Some some, size
         want(run.partition, {some.blocks[i].id, some.blocks[i].bytes}, wanted);
     };
     co_await kv_.load(want_named);
-    if (wanted.size() < (next < some.blocks.size() ? kBlockIdsMax - 2 * kCheckedAtOnce : 1))
+    if (wanted.size() <
+        (next < some.blocks.size() ? kBlockIdsMax - kCopiesMax * kCheckedAtOnce : 1))
       continue;
     CO_TRY_STATUS(co_await look_everywhere(run, std::move(wanted), silent, some.of_objects));
     wanted.clear();

@@ -134,7 +134,7 @@ class BlockRepair {
   struct Wanted {
     BlockId id;
     uint64_t bytes = 0;
-    bool listed = true;  // the node has this very block, and not just another one of its pair
+    bool listed = true;  // the node has this very block, and not just another one of its stripe
     bool exact = false;  // else `bytes` is only the part that a row names
     size_t rank = 0;     // lower ones are fetched first
     bool is_small() const { return listed && bytes <= 64 * kKiB; }

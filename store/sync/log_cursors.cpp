@@ -15,9 +15,10 @@ bool cursor_holds(const Topology& topology, PartitionId partition, const NodeId&
   const bool recovered = !layout->former.empty() && layout->former.back().epoch >= epoch;
   if (!since || *since > epoch || recovered) return false;
   if (node != topology.self()) return layout->tenure(partition, node).value_or(epoch + 1) <= epoch;
-  // Except among three full copies, a layout also decides which blocks a replica needs.
+  // Except among three or more full copies, a layout also decides which blocks a replica needs.
   const ReplicaSets sets = replica_sets(*layout, partition);
-  return sets.current.size() == kCopiesMax && !sets.has_arbiter() && !layout->current.has_columns();
+  return sets.current.size() == std::max(layout->current.copies, kCopiesDefault) &&
+         !sets.has_arbiter() && !layout->current.has_columns();
 }
 
 }  // namespace

@@ -1,6 +1,6 @@
 # The test programs, linked again with the libraries that contain seeded bugs.
 with_bugs = []
-foreach unit : ['disks', 'rows', 'model', 'objects', 'repair', 'cluster', 'events', 'replication', 'import']
+foreach unit : ['gossip', 'disks', 'rows', 'model', 'objects', 'repair', 'cluster', 'events', 'replication', 'import']
   with_bugs += seeded[unit]
 endforeach
 relinked = {'link_whole': with_bugs, 'link_with': [unit_libs, cluster_world_lib], 'dependencies': up_to['node'], 'build_by_default': false}

@@ -34,11 +34,12 @@ export default function classesPage() {
   function view() {
     if (classes.error) return unreadable(t("Storage classes could not be loaded"), classes);
     if (!classes.value) return null;
-    const { paused, copies, has_arbiter: hasArbiter, classes: all } = classes.value, codes = copies >= BOXES_FOR_CODING && !hasArbiter;
+    const { paused, copies, code, has_arbiter: hasArbiter, classes: all } = classes.value, codes = copies >= BOXES_FOR_CODING && !hasArbiter;
     return [h("div.head", h("div.crumbs", h("a", { href: "#buckets" }, t("Buckets")), h("span", { "aria-hidden": true }, "/"), h("h1", title())),
       manages && button(paused ? t("Resume moving files") : t("Pause moving files"), () => act.run(() => change(paused ? "resume-classes" : "pause-classes")))),
     h("div.stack.wide",
-      h("p", t("An erasure-coded file uses 1.5 times its size, compared with 3 times for three copies. It survives the loss of one node.")),
+      h("p", code === "3+2" ? t("A large erasure-coded file uses about 1.7 times its size, compared with 5 times for five copies. It survives the loss of two nodes.")
+        : t("An erasure-coded file uses 1.5 times its size, compared with 3 times for three copies. It survives the loss of one node.")),
       !codes && warning(t("This cluster does not keep three copies, so nothing is erasure coded.")), paused && warning(t("Erasure coding and tiering are paused on all nodes.")),
       outcome(act), failure(buckets.error), h("table", heads([t("Class")], [t("Storage")], [t("Buckets")]), h("tbody", all.map(row))),
       manages && buckets.value?.length > 0 && bucketForm(all))];

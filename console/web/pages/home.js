@@ -28,7 +28,9 @@ function meaning() {
   if (status.layout.copies === 1) return t("There is only one copy of your files. With three nodes, any one of them can fail.");
   if (!status.fully_replicated) return t("All your files are available. Some copies are still being written.");
   if (status.problems.some(({ kind }) => kind === "shared-device")) return t("All your files are available, but some directories are on the same disk.");
+  if (members.every((box) => box.disk) && status.layout.any_two_may_fail) return t("Your files are protected against the loss of two disks, but not of this machine.");
   if (members.every((box) => box.disk)) return t("Your files are protected against the loss of one disk, but not of this machine.");
+  if (status.layout.copies > 3) return status.layout.any_two_may_fail ? t("Your data is safe: any two nodes can fail.") : t("Your data is safe: any one node can fail.");
   return t("Your data is safe: every file is stored on {n} nodes.", { n: status.layout.object_copies });
 }
 

@@ -75,7 +75,7 @@ class Planner {
       EntryChange& change = step.change;
       change.given = entry.fields, change.is_new = !live.contains(name);
       change.before = change.after = entries.value(name, defaults);
-      // Single sign-on has no such time.
+      // A section with a single entry has no such time.
       const int64_t now = name.empty() ? 0 : inventory_.core.clock.wall_now().ms;
       step.mark.created_ms = change.created_ms = change.is_new ? now : live.at(name).created_ms;
       step.mark.made |= change.is_new;
@@ -242,7 +242,8 @@ const Section& section_named(std::string_view name) {
   static const std::map<std::string_view, const Section*> kSections = {
       {"policy", &kPolicySection}, {"group", &kGroupSection}, {"user", &kUserSection},
       {"key", &kKeySection},       {"class", &kClassSection}, {"target", &kTargetSection},
-      {"bucket", &kBucketSection}, {"link", &kLinkSection},   {"sso", &kSsoSection}};
+      {"bucket", &kBucketSection}, {"link", &kLinkSection},   {"sso", &kSsoSection},
+      {"layout", &kLayoutSection}};
   return *kSections.at(name);
 }
 

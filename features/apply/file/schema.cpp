@@ -226,6 +226,9 @@ std::vector<FileField> make_sections() {
                  {"label", kText},
                  FileField("groups", kMap, kRequired)
                      .with({FileField("", kSet).refers_to("policy")})}),
+      // Last, so that a cluster with too few nodes gets everything else.
+      FileField("layout", kTable)
+          .with({FileField("tolerate", kNumber, kNeverPruned).by_default(1)}),
   };
 }
 

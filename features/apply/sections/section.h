@@ -56,7 +56,7 @@ struct Section {
 };
 
 extern const Section kPolicySection, kGroupSection, kUserSection, kKeySection, kClassSection,
-    kTargetSection, kBucketSection, kLinkSection, kSsoSection;
+    kTargetSection, kBucketSection, kLinkSection, kSsoSection, kLayoutSection;
 
 inline std::unexpected<Error> wrong_field(std::string_view field, std::string why) {
   return fail(ErrorCode::kInvalid, std::move(why), std::string(field));

@@ -5,6 +5,7 @@
 
 #include "base/async/cohort.h"
 #include "base/core/limits.h"
+#include "gossip/ring/columns.h"
 #include "proto/protocol.h"
 #include "store/block/blocks.h"
 #include "store/objects/buckets/pending_block.h"
@@ -29,6 +30,7 @@ constexpr size_t kReadingBytes = 256 * kKiB;  // buffers of the socket beside th
 // first one, so a body of 4 KiB would take two.
 constexpr size_t kValueBytesOfPage = 4 * kKiB - 20;
 constexpr uint64_t kCarriedBytesPerSecond = 4 * kMiB, kCarryFreeBytesMin = kGiB;
+constexpr uint64_t kSplitBlockBytesMin = 256 * kKiB;
 constexpr Duration kCarryBurst = std::chrono::seconds(1);
 
 // Blocks of one body on their way to the replicas.
@@ -46,8 +48,23 @@ struct Flow {
 struct ReadBlock {
   Blob bytes;
   MemoryLease lease;
-  MemoryLease sealed;  // for the encrypted copy: hashes still read the plain bytes meanwhile
+  MemoryLease sealed;   // for the encrypted copy: hashes still read the plain bytes meanwhile
+  uint64_t offset = 0;  // in the body
 };
+
+// A partial stripe has as much parity as a full one. With 3+2, a body of known size is therefore
+// divided into a multiple of three blocks.
+size_t block_bytes_for(const Layout& layout, int64_t declared, bool encrypt) {
+  constexpr uint64_t kWidth = data_columns(ErasureCode::kWide);
+  const uint64_t usual = encrypt ? kCipherBlockBytes : kBlockBytes;
+  if (code_of(layout) != ErasureCode::kWide || !layout.has_columns() ||
+      std::cmp_less(declared, kWidth * kSplitBlockBytesMin))
+    return usual;
+  const auto rounded_up = [](uint64_t bytes, uint64_t unit) { return (bytes + unit - 1) / unit; };
+  const uint64_t chunk = encrypt ? kCipherChunkBytes : kCipherChunkBytes + kCipherTagBytes;
+  const uint64_t blocks = kWidth * rounded_up(static_cast<uint64_t>(declared), kWidth * usual);
+  return chunk * rounded_up(static_cast<uint64_t>(declared), blocks * chunk);
+}
 
 // Bytes as they are to be stored. `first`: the chunk of the body that they begin with.
 Task<Blob> sealed(Pool& cpu, const std::optional<BodyCipher>& cipher, Blob plain, uint64_t first) {
@@ -60,16 +77,15 @@ Task<Blob> sealed(Pool& cpu, const std::optional<BodyCipher>& cipher, Blob plain
 }
 
 // The same for a block, which keeps only the memory that these bytes need.
-Task<Blob> as_stored(Pool& cpu, const std::optional<BodyCipher>& cipher, ReadBlock block,
-                     uint32_t index) {
-  Blob bytes = co_await sealed(cpu, cipher, std::move(block.bytes),
-                               index * (kCipherBlockBytes / kCipherChunkBytes));
+Task<Blob> as_stored(Pool& cpu, const std::optional<BodyCipher>& cipher, ReadBlock block) {
+  Blob bytes =
+      co_await sealed(cpu, cipher, std::move(block.bytes), block.offset / kCipherChunkBytes);
   co_return leased(std::move(bytes), std::move(cipher ? block.sealed : block.lease));
 }
 
 Task<void> put_block(Runtime& runtime, Blocks& blocks, Flow& flow, PartitionId home, BlockId id,
                      BlockOwner owner, ReadBlock block, PlaceInBody place) {
-  Blob bytes = co_await as_stored(runtime.cpu, flow.cipher, std::move(block), id.index);
+  Blob bytes = co_await as_stored(runtime.cpu, flow.cipher, std::move(block));
   const TimePoint deadline = runtime.clock.after(kBlockWriteTimeout);
   Status put;
   if (flow.available) {
@@ -100,7 +116,7 @@ Task<void> put_pending(Runtime runtime, Blocks& blocks, std::optional<BodyCipher
     if (!pending->under_way) pending->under_way = {version, node};
     let_row_follow();
   };
-  Blob bytes = co_await as_stored(runtime.cpu, cipher, std::move(block), 0);
+  Blob bytes = co_await as_stored(runtime.cpu, cipher, std::move(block));
   pending->outcome = co_await blocks.put(key.home, key.id, std::move(owner), std::move(bytes),
                                          runtime.clock.after(kBlockWriteTimeout), std::move(place));
   pending->ended.set();
@@ -139,7 +155,7 @@ Task<Result<ReadBlock>> next_block(Runtime& runtime, MemoryBudget& memory, BodyS
   TimePoint until = runtime.clock.after(kMemoryWait);
   CO_TRY(MemoryLease lease, co_await memory.body_share(declared).acquire(most + sealed, until));
   ReadBlock block;
-  block.sealed = lease.split(sealed);
+  block.sealed = lease.split(sealed), block.offset = offset;
   body.lend(std::move(lease));
   Result<Blob> bytes = co_await read_block(body, block_bytes);
   block.lease = body.take_lease();
@@ -252,7 +268,8 @@ Task<Result<StoredBody>> BodyWriter::store(const OpenBucket& at, std::string key
   if (body.declared_bytes() > static_cast<int64_t>(kPutBytesMax)) {
     co_return fail(ErrorCode::kEntityTooLarge, "the request body is larger than 5 GiB");
   }
-  const size_t block_bytes = by ? kCipherBlockBytes : kBlockBytes;
+  const size_t block_bytes =
+      block_bytes_for(topology_.layout()->current, body.declared_bytes(), by.has_value());
   if (body.declared_bytes() < 0 || body.declared_bytes() > static_cast<int64_t>(block_bytes))
     body.limit_read_ahead(blocks_.is_paced(at->space.partition(key)));
   CO_TRY(ReadBlock first,

@@ -106,6 +106,9 @@ std::string Client::random_key() { return world_.keys[rng_.below(world_.keys.siz
 TimePoint Client::deadline(const At& at) { return at->clock().after(kDeadline); }
 
 size_t Client::body_size() {
+  // Only a wide stripe can have a single block.
+  if (world_.knobs.has_tolerance && world_.knobs.erasure.drawn && rng_.chance(0.1))
+    return kSlowBodyBytesMin + rng_.below(kBlockBytes / 4);
   if (rng_.chance(world_.knobs.erasure.drawn ? 0.3 : world_.knobs.huge))
     return kBlockBytes + rng_.below((world_.knobs.erasure.drawn ? 5 : 4) * kBlockBytes / 2);
   if (rng_.chance(world_.knobs.large)) return kInlineBytesMax + 1 + rng_.below(30'000);

@@ -136,21 +136,27 @@ class Look {
     return !watch.failed_dirs().empty() || (place && watch.unreadable().contains(place->segment));
   }
 
-  // Whether the block, or else both others of its pair, are left after any one machine is lost.
-  // With a machine that may lose its data, that is the one.
+  // Whether the block can be restored after any one machine is lost, or any two once a replica has
+  // cut it down to a wide stripe. A machine that may lose its data is one of them.
   bool survives_a_loss(const BlockKey& key) const {
     if (!world_.knobs.erasure.drawn) return false;
-    for (const auto& lost : world_.nodes) {
-      if (may_lose_ && lost->number != world_.knobs.victim) continue;
-      auto is_left = [&](const BlockId& id) {
-        return std::any_of(world_.nodes.begin(), world_.nodes.end(), [&](const auto& node) {
-          if (node == lost) return false;
-          return node->serving() ? has_block(*node->now(), {key.home, id}) : node->life() > 0;
+    const bool is_wide =
+        state_.current.tolerance == 2 && std::ranges::any_of(up_, [&](SimNode* node) {
+          const CodedRows rows = read_coded_rows(node->now()->kv(), key.home, key.id.version);
+          return rows.is_cut() && !rows[ErasureCode::kNarrow];
         });
-      };
-      const std::array<BlockId, 2> others = others_of(key.id);
-      if (!is_left(key.id) && !(is_left(others[0]) && is_left(others[1]))) return false;
-    }
+    for (const auto& lost : world_.nodes)
+      for (const auto& second : world_.nodes) {
+        if ((may_lose_ && lost->number != world_.knobs.victim) || (!is_wide && second != lost))
+          continue;
+        auto is_left = [&](const BlockId& id) {
+          return std::ranges::any_of(world_.nodes, [&](const auto& node) {
+            if (node == lost || node == second) return false;
+            return node->serving() ? has_block(*node->now(), {key.home, id}) : node->life() > 0;
+          });
+        };
+        if (!is_left(key.id) && inputs_of(key.id, is_left).empty()) return false;
+      }
     return true;
   }
 
@@ -224,8 +230,7 @@ std::string misjudged_without(World& world, const LayoutState& state, const Serv
       });
     };
     ++world.counts.verdicts;
-    const std::array<BlockId, 2> others = others_of(key.id);
-    if (is_left(key.id) || (is_left(others[0]) && is_left(others[1]))) continue;
+    if (is_left(key.id) || !inputs_of(key.id, is_left).empty()) continue;
     return fmt::format("the verdict says that partition {} can be read{}, but block {} {} cannot",
                        key.home, gone ? fmt::format(" without n{}", machine_of(*gone)) : "",
                        key.id.version.hex(), key.id.index);
@@ -257,6 +262,18 @@ std::string misjudged(World& world) {
   std::string wrong = misjudged_without(world, *newest, serving, look.blocks(), nullptr);
   for (auto at = serving.begin(); at != serving.end() && wrong.empty(); ++at)
     wrong = misjudged_without(world, *newest, serving, look.blocks(), &at->first);
+  if (!newest->has_extra_copies()) return wrong;
+  const bool allows_two = tolerates_two_failures(*newest, serving);
+  for (const auto& [first, one] : serving) {
+    ServingNodes others = serving;
+    others.erase(first);
+    for (auto at = others.upper_bound(first); at != others.end() && wrong.empty(); ++at) {
+      wrong = misjudged_without(world, *newest, others, look.blocks(), &at->first);
+      if (allows_two && outage_without(*newest, others, at->first).any())
+        wrong = "the verdict tolerates any two failures, but not each pair";
+      if (!wrong.empty()) wrong += fmt::format(", if n{} is gone, too", machine_of(first));
+    }
+  }
   return wrong;
 }
 

@@ -51,9 +51,10 @@ std::string ErasureLoad::left_to_do() const {
   for (SimNode* node : world_.in_service()) {
     if (!node->serving()) return fmt::format("n{} is down", node->number);
     const ErasureFigures left = node->now()->storage().erasure().figures();
-    if (left.to_free_bytes + left.to_undo_bytes + left.to_move_bytes > 0)
-      return fmt::format("n{} has {} bytes to free, {} to undo and {} to move", node->number,
-                         left.to_free_bytes, left.to_undo_bytes, left.to_move_bytes);
+    if (left.to_free_bytes + left.to_convert_bytes + left.to_undo_bytes + left.to_move_bytes > 0)
+      return fmt::format("n{} has {} bytes to free, {} to convert, {} to undo and {} to move",
+                         node->number, left.to_free_bytes, left.to_convert_bytes,
+                         left.to_undo_bytes, left.to_move_bytes);
   }
   return {};
 }
@@ -91,6 +92,14 @@ void ErasureLoad::undo_all() {
       for (const char* name : kSimClasses) (void)world_.loop.run(set(name, StorageProfile()));
       return "a class is still coded";
     }
+    // misshapen() does not see deleted versions, whose stripes would be lost as well.
+    for (SimNode* node : world_.in_service())
+      for (const ErasureCode code : kErasureCodes) {
+        const TableId table = coded_table(code);
+        if (node->serving() &&
+            node->now()->kv().scan(table_begin(table), table_end(table))->valid())
+          return fmt::format("n{} still has a coded version", node->number);
+      }
     return misshapen(world_);
   });
 }

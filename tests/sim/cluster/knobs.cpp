@@ -9,6 +9,7 @@ namespace {
 
 using std::chrono::microseconds;
 using std::chrono::milliseconds;
+using namespace std::chrono_literals;
 
 constexpr const char* kNames[] = {
     "power",      "power-hard",     "power-later",   "power-all", "kill",      "restart",
@@ -18,8 +19,9 @@ constexpr const char* kNames[] = {
     "stall",      "no-descriptors", "dead-disk"};
 static_assert(std::size(kNames) == static_cast<size_t>(Fault::kCount));
 
-constexpr const char* kChanges[] = {"join", "drain",    "return", "remove-dead", "replace",
-                                    "zone", "capacity", "revert", "role",        "self-healing"};
+constexpr const char* kChanges[] = {"join",    "drain",        "return",   "remove-dead",
+                                    "replace", "zone",         "capacity", "revert",
+                                    "role",    "self-healing", "tolerate"};
 static_assert(std::size(kChanges) == static_cast<size_t>(Change::kCount));
 
 SimNetworkFaults draw_network(SimRng& rng) {
@@ -214,6 +216,25 @@ void draw_long_outage(SimRng rng, const std::string& only, Knobs& knobs) {
   if (knobs.change_pause_max == Duration(0)) knobs.change_pause_max = 4 * knobs.think_max;
 }
 
+// Without an arbiter. Most of these seeds code objects, so that they are converted.
+void draw_tolerance(SimRng rng, const std::string& only, Knobs& knobs) {
+  const bool has_arbiter =
+      knobs.roles.arbiter || std::ranges::count(knobs.changes, Change::kRole) > 0;
+  if (only == "tolerate") std::erase(knobs.changes, Change::kTolerate);
+  const bool drawn = (only.empty() && rng.chance(0.6)) || only == "tolerate";
+  knobs.has_tolerance = drawn && knobs.nodes == kCopiesMax && !has_arbiter;
+  if (!knobs.has_tolerance) return;
+  knobs.begins_tolerant = rng.chance(0.4);
+  for (uint64_t flips = rng.below(3) + (knobs.begins_tolerant ? 0 : 1); flips > 0; --flips) {
+    const auto at = static_cast<std::ptrdiff_t>(rng.below(knobs.changes.size() + 1));
+    knobs.changes.insert(knobs.changes.begin() + at, Change::kTolerate);
+    if (knobs.change_pause_max == Duration(0)) knobs.change_pause_max = 20s + 8 * knobs.think_max;
+  }
+  if (rng.chance(0.7)) draw_erasure(rng.split("forms"), "forms", knobs);
+  if (rng.chance(0.5)) knobs.erasure.lead_bytes = rng.below(4) * kBlockBytes;
+  if (!knobs.nat && rng.chance(0.5)) knobs.two_dead = true;
+}
+
 }  // namespace
 
 const char* change_name(Change change) { return kChanges[static_cast<size_t>(change)]; }
@@ -224,6 +245,7 @@ Knobs Knobs::draw(uint64_t seed, const std::string& only) {
   Knobs knobs;
   knobs.nodes = knobs.machines = draw_nodes(rng);
   if (only == "self-healing") knobs.nodes = knobs.machines = 4 + seed % 2;
+  if (only == "tolerate") knobs.nodes = knobs.machines = kCopiesMax;
   knobs.two_dead = SimRng(seed).split("two dead").chance(0.08) || only == "two-dead";
   if (knobs.two_dead) knobs.nodes = knobs.machines = 5;
   knobs.disks_leave = SimRng(seed).split("disks leave").chance(0.15) || only == "disks-leave";
@@ -300,6 +322,7 @@ Knobs Knobs::draw(uint64_t seed, const std::string& only) {
   draw_sites(SimRng(seed).split("sites"), knobs);
   draw_roles(SimRng(seed).split("roles"), only, knobs);
   draw_long_outage(SimRng(seed).split("long outage"), only, knobs);
+  draw_tolerance(SimRng(seed).split("tolerance"), only, knobs);
   SimRng seeks = SimRng(seed).split("cold rows");
   if (seeks.chance(0.2) || only == "stall") knobs.seek_max = microseconds(100 + seeks.below(3000));
   knobs.only_stalls = only == "stall" && knobs.changes.empty();
@@ -396,6 +419,7 @@ std::string Knobs::describe() const {
   if (peers) text += ", listed peers";
   if (nat) text += ", two behind NAT";
   text += roles.describe();
+  if (begins_tolerant) text += ", two failures are tolerated";
   if (without_aes) text += fmt::format(", n{} lacks AES", *without_aes);
   if (local_reads) text += stale_reads ? ", local and stale reads" : ", local reads";
   if (disks_leave) text += ", then all disks leave and return";

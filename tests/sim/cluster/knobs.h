@@ -62,6 +62,7 @@ enum class Change : uint8_t {
   kRevert,      // a change under way is taken back
   kRole,        // a data node becomes an arbiter, or the other way; only with RoleKnobs
   kLongOutage,  // a machine is off until self-healing removes its node, and then returns
+  kTolerate,    // the cluster is to tolerate two failures, or one again; only with five nodes
   kCount,
 };
 const char* change_name(Change change);
@@ -122,6 +123,7 @@ struct ErasureKnobs {
   bool slow_dirs = false;  // every machine has a slow folder
   bool crowded = false;    // and bodies leave the fast one as soon as they can
   Duration pause{0};       // between passes
+  std::optional<uint64_t> lead_bytes;  // so small that nodes wait for each other in a conversion
   std::string describe() const;
 };
 
@@ -144,8 +146,10 @@ struct Knobs {
   Duration between_sites{0};  // one way
   bool nat = false;           // only site 0 can be dialled, and relays for the two others
   RoleKnobs roles;
-  bool local_reads = false;  // clients read several times in a row, under leases
-  bool stale_reads = false;  // their bucket allows them
+  bool has_tolerance = false;    // it tolerates two failures at some time
+  bool begins_tolerant = false;  // from before the load
+  bool local_reads = false;      // clients read several times in a row, under leases
+  bool stale_reads = false;      // their bucket allows them
   // ---- the load
   size_t clients = 3;
   size_t operations = 12;  // of each client

@@ -25,7 +25,7 @@ struct Args {
   Trace::Print print = Trace::Print::kNothing;
   bool twice = false, with_links = false, with_import = false, with_erasure = false;
   bool with_sites = false, with_nat = false, with_roles = false, with_leases = false;
-  bool with_restore = false, with_logs = false;
+  bool with_restore = false, with_logs = false, with_tolerance = false;
   bool with_cold = false;      // and no look-up may block the loop
   bool with_accounts = false;  // adds their load to every seed
   std::string fault;
@@ -67,6 +67,8 @@ Args parse(int argc, char** argv) {
       args.with_accounts = true;
     } else if (arg == "--with-logs") {
       args.with_logs = true;
+    } else if (arg == "--with-tolerance") {
+      args.with_tolerance = true;
     } else if (arg == "--with-leases") {
       args.with_leases = true;
     } else if (arg == "--with-cold") {
@@ -78,7 +80,7 @@ Args parse(int argc, char** argv) {
                    "usage: %s [--seeds N] [--seed FIRST] [--trace | --messages] [--log] [--twice] "
                    "[--fault NAME] [--with-links] [--with-import] [--with-forms] [--with-sites] "
                    "[--with-nat] [--with-roles] [--with-leases] [--with-cold] [--with-restore] "
-                   "[--with-logs] [--with-accounts]\n",
+                   "[--with-logs] [--with-accounts] [--with-tolerance]\n",
                    argv[0]);
       std::exit(2);
     }
@@ -95,7 +97,8 @@ uint64_t next_seed(uint64_t seed, const Args& args) {
         (!args.with_erasure || knobs.erasure.drawn) && (!args.with_sites || knobs.sites > 1) &&
         (!args.with_nat || knobs.nat) && (!args.with_roles || knobs.roles.drawn) &&
         (!args.with_leases || knobs.local_reads) && (!args.with_restore || knobs.restore) &&
-        (!args.with_logs || knobs.large_from) && (!args.with_cold || knobs.seek_max > Duration(0)))
+        (!args.with_tolerance || knobs.has_tolerance) && (!args.with_logs || knobs.large_from) &&
+        (!args.with_cold || knobs.seek_max > Duration(0)))
       return seed;
   }
 }

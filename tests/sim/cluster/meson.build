@@ -25,6 +25,7 @@ test('cluster_sim_stalls', cluster_sim, args: ['--fault', 'stall', '--with-cold'
 test('cluster_sim_dead_disk', cluster_sim, args: ['--fault', 'dead-disk', '--seeds', get_option('b_sanitize') == 'none' ? '10' : '2'], suite: ['sim', 'extended'], timeout: 600)
 test('cluster_sim_older_disk', cluster_sim, args: ['--fault', 'older-disk', '--seeds', get_option('b_sanitize') == 'none' ? '10' : '2'], suite: ['sim', 'extended'], timeout: 600)
 test('cluster_sim_self_healing', cluster_sim, args: ['--fault', 'self-healing', '--seeds', get_option('b_sanitize') == 'none' ? '10' : '2'], suite: ['sim', 'extended'], timeout: 600)
+test('cluster_sim_tolerance', cluster_sim, args: ['--with-tolerance', '--seeds', get_option('b_sanitize') == 'none' ? '10' : '2'], suite: ['sim', 'extended'], timeout: 600)
 test('cluster_sim_restore', cluster_sim, args: ['--with-restore', '--seeds', get_option('b_sanitize') == 'none' ? '10' : '2'], suite: ['sim', 'extended'], timeout: 600)
 test('cluster_sim_accounts_short', cluster_sim, args: ['--with-accounts', '--seeds', get_option('b_sanitize') == 'none' ? '20' : '2'], suite: ['sim', 'extended'], timeout: 600)
 test('cluster_sim_accounts', cluster_sim, args: ['--with-accounts', '--seed', '21', '--seeds', get_option('b_sanitize') == 'none' ? '300' : '20'], suite: ['sim', 'long'], timeout: 2400)

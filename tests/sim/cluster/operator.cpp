@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "gossip/ring/bucket_copies.h"
+
 namespace covey::sim {
 namespace {
 
@@ -37,8 +39,26 @@ bool run_until_joined(World& world, const std::function<bool()>& done, Duration 
   return true;
 }
 
+bool tolerate_two(World& world, Duration within) {
+  const auto is_done = [&world] {
+    return std::ranges::all_of(world.in_service(), [](SimNode* node) {
+      const auto state = node->now()->cluster().layout();
+      return !state->joint() && state->current.tolerance == 2;
+    });
+  };
+  for (const TimePoint until = world.loop.after(within); world.loop.now() < until;) {
+    LayoutEdit wish{.accepted = true, .tolerance = 2};
+    (void)world.loop.run(world.nodes[0]->now()->cluster().planner().apply(std::move(wish)));
+    if (world.loop.run_until(is_done, 10 * kLookEvery)) return true;
+  }
+  return false;
+}
+
 Operator::Operator(World& world, SimRng rng)
-    : world_(world), rng_(rng), keys_rng_(rng.split("keys")) {
+    : world_(world),
+      rng_(rng),
+      keys_rng_(rng.split("keys")),
+      wants_two_(world.knobs.begins_tolerant) {
   for (Change change : world_.knobs.changes)
     to_lose_ |= change == Change::kRemoveDead || change == Change::kReplace;
 }
@@ -65,6 +85,7 @@ void Operator::begin(Change change) {
     case Change::kReplace: return lose(true);
     case Change::kRevert: to_revert_ = true; return;
     case Change::kLongOutage: return begin_outage();
+    case Change::kTolerate: wants_two_ = !wants_two_; return;
     default: return revise(change);
   }
 }
@@ -87,6 +108,12 @@ SimNode* Operator::any(bool wanted) {
 size_t Operator::wanted() const {
   return static_cast<size_t>(std::count_if(world_.nodes.begin(), world_.nodes.end(),
                                            [](auto& node) { return node->wanted; }));
+}
+
+// Other changes may have left too few nodes or zones.
+uint32_t Operator::wanted_tolerance(const Layout& layout) const {
+  const bool is_possible = layout.tolerance == 2 || bucket_copies(layout.members) == kCopiesMax;
+  return wants_two_ && wanted() >= kCopiesMax && is_possible ? 2 : 1;
 }
 
 void Operator::drain() {
@@ -223,8 +250,11 @@ Task<void> Operator::keep(Scope& scope) {
       const bool was_removed = state->has_departed(node->id) && !state->is_evicted(node->id);
       if (node->wanted && (was_removed || may_wait)) wish.add.push_back(node->id.hex());
     }
-    if (!wish.remove.empty() || !wish.add.empty() || rng_.chance(0.1))
-      co_await ask(std::move(wish));
+    const bool has_names = !wish.remove.empty() || !wish.add.empty();
+    if (const uint32_t tolerance = wanted_tolerance(state->current);
+        tolerance != state->current.tolerance && (tolerance == 1 || !has_names))
+      wish.tolerance = tolerance;
+    if (has_names || wish.tolerance || rng_.chance(0.1)) co_await ask(std::move(wish));
   }
 }
 
@@ -269,6 +299,7 @@ Task<void> Operator::ask(LayoutEdit wish) {
   std::string what;
   for (const std::string& name : wish.remove) what += " -" + name.substr(0, 4);
   for (const std::string& name : wish.add) what += " +" + name.substr(0, 4);
+  if (wish.tolerance) what += " tolerance " + std::to_string(*wish.tolerance);
   wish.accepted = true;
   Status done = co_await at->cluster().planner().apply(std::move(wish));
   world_.trace.line("n{} is asked for{}: {}", at->number(), what,
@@ -291,6 +322,8 @@ std::string Operator::why_not() const {
   if (outage_ends_ || healing_delay_ > 0s || is_healing_in_doubt_) return "self-healing is on";
   if (!state) return "nobody serves";
   if (state->joint()) return "the layout is joint";
+  if (state->current.tolerance != wanted_tolerance(state->current)) return "the tolerance differs";
+  if (state->current.has_surplus_copies()) return "five replicas remain";
   size_t members = 0;
   for (SimNode* node : world_.in_service()) {
     if (!node->serving()) return "a node does not serve";

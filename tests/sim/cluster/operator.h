@@ -9,6 +9,9 @@ namespace covey::sim {
 // Runs until `done`. Meanwhile the operator agrees to an arbiter that waits for that.
 bool run_until_joined(World& world, const std::function<bool()>& done, Duration within);
 
+// Sets the tolerance of a cluster without faults, and runs until all nodes have the new layout.
+bool tolerate_two(World& world, Duration within);
+
 class Operator {
  public:
   Operator(World& world, SimRng rng);
@@ -35,6 +38,7 @@ class Operator {
   std::shared_ptr<const LayoutState> newest() const;
   SimNode* any(bool wanted);
   size_t wanted() const;
+  uint32_t wanted_tolerance(const Layout& layout) const;
   Task<void> ask(LayoutEdit wish);
   Task<void> take_back();
   Task<void> rotate_key();
@@ -45,6 +49,7 @@ class Operator {
   bool lost_ = false;     // once in a run: others have all copies then
   bool to_lose_ = false;  // some time in this run
   bool to_revert_ = false;
+  bool wants_two_ = false;                 // failures tolerated
   bool to_replace_ = false;                // as soon as it may be lost
   std::optional<TimePoint> outage_ends_;   // at the latest; unset: there is none
   std::chrono::seconds healing_delay_{0};  // that the cluster has acknowledged

@@ -119,9 +119,11 @@ class Placement {
     if (!extent.inline_body().empty() || extent.block_bytes() == 0 || extent.size() == 0) return;
     auto version = VersionId::from_bytes(extent.version());
     uint64_t size = extent.block_bytes(), end = extent.offset() + extent.size();
-    if (erasure_ && version)
-      uses_[{extent.home(), {*version, 0}}].add(profile,
-                                                static_cast<uint32_t>((end + size - 1) / size));
+    if (erasure_ && version) {
+      WantedProfile& use = uses_[{extent.home(), {*version, 0}}];
+      use.add(profile, static_cast<uint32_t>((end + size - 1) / size));
+      use.bytes = std::max(use.bytes, end);
+    }
     for (uint64_t i = extent.offset() / size; version && i * size < end; ++i)
       for (SimNode* node : replicas(extent.home())) {
         BlockKey key{extent.home(), {VersionId{*version}, static_cast<uint32_t>(i)}};
@@ -139,17 +141,31 @@ class Placement {
     for (SimNode* node : replicas(first.home)) {
       if (!keeps_blocks(*node, first.home)) continue;
       SegmentStore& segments = node->now()->storage().blocks().service().segments();
-      const std::optional<uint8_t> column = column_of(state_, first.home, node->id);
+      const ErasureCode code = code_of(state_.current);
+      const std::optional<uint8_t> column = column_of(state_, first.home, node->id, code);
       const bool coded = use.profile.coded && column;
       if (coded && is_referenced(*node, first)) continue;
-      for (uint32_t pair = 0; pair < use.blocks / 2; ++pair)
-        for (uint8_t in = 0; in < kColumns; ++in) {
-          const bool wanted = coded ? in == *column : in != kXorColumn;
-          if (segments.index().has({first.home, block_of(first.id.version, pair, in)}) != wanted)
+      const CodedRows rows = read_coded_rows(node->now()->kv(), first.home, first.id.version);
+      const bool is_small = use.blocks == 1 && use.bytes < kSlowBodyBytesMin && !rows.any();
+      const uint32_t blocks =
+          coded && !is_small ? std::max(coded_blocks(code, use.blocks), rows.blocks(code)) : 0;
+      for (BlockId data = first.id; data.index < use.blocks; ++data.index) {
+        std::vector<BlockId> ids = relatives_of(data);
+        std::erase_if(ids, [&](const BlockId& id) {
+          return !is_parity(id) || Stripe::of_parity(id).first > data.index;
+        });
+        ids.push_back(data);
+        for (const BlockId& id : ids) {
+          const BlockId in = data_of(id).front();
+          const bool wanted = in.index < blocks
+                                  ? Stripe::of_data(in, code, blocks).block(*column) == id
+                                  : !is_parity(id);
+          if (segments.index().has({first.home, id}) != wanted)
             complain(*node,
-                     fmt::format("it {} column {} of {}, which is {}", wanted ? "lacks" : "has", in,
-                                 first.id.version.hex(), coded ? "coded" : "copies"));
+                     fmt::format("it {} block {:#x} of {}, which is {}", wanted ? "lacks" : "has",
+                                 id.index, id.version.hex(), coded ? "coded" : "copies"));
         }
+      }
     }
   }
 

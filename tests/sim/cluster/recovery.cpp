@@ -36,7 +36,7 @@ std::vector<SimNode*> MajorityLoss::draw_lost(SimRng& from) {
       node->crash(SimNode::Crash::kProcess);
     }
   std::erase_if(up, [](SimNode* node) { return !node->in_service; });
-  for (int draw = 0; draw < kDraws && up.size() >= kCopiesMax; ++draw) {
+  for (int draw = 0; draw < kDraws && up.size() >= kCopiesDefault; ++draw) {
     for (size_t i = up.size() - 1; i > 0; --i) std::swap(up[i], up[from.below(i + 1)]);
     const size_t left = 1 + from.below((up.size() - 1) / 2);
     std::vector<SimNode*> lost(up.begin() + static_cast<std::ptrdiff_t>(left), up.end());

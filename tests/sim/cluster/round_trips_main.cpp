@@ -55,6 +55,14 @@ class Sites {
     loop_.run_until_idle();
   }
 
+  void tolerate_two() {
+    LayoutEdit wish{.accepted = true, .tolerance = 2};
+    CHECK(loop_.run(at().cluster().planner().apply(std::move(wish))).has_value());
+    loop_.run_for(5min);
+    CHECK(at().cluster().layout()->current.tolerance == 2);
+    tolerates_two_ = true;
+  }
+
   // `has_quorum`: the node's site has one, so no request may cross a line.
   bool meets_goals(size_t node, bool has_quorum) {
     through_ = node;
@@ -263,8 +271,8 @@ class Sites {
     return std::move(*result);
   }
   // Of the last request.
-  void count(const std::string& name, double goal) {
-    double& slowest = slowest_[{name, goal}];
+  void count(const std::string& name, double goal, double with_five_replicas) {
+    double& slowest = slowest_[{name, tolerates_two_ ? with_five_replicas : goal}];
     slowest = std::max(slowest, last_);
   }
 
@@ -300,25 +308,26 @@ class Sites {
 
   void request_all(const std::string& key) {
     for (const BucketRef& bucket : {plain_, versioned_}) {
+      const double versions = bucket->has_versions() ? 1 : 0;  // a write learns the head first
       Conditions absent, unchanged;
       absent.if_none_match = {"*"};
       unchanged.if_match = {put(bucket, key, kSmall).etag};
-      count(bucket->name + " PUT", 1.2);
+      count(bucket->name + " PUT", 1.2, 2.2 + versions);
       put(bucket, key, kSmall, unchanged);
-      count(bucket->name + " If-Match", 1.2);
+      count(bucket->name + " If-Match", 1.2, 2.2);
       put(bucket, key + "-once", kSmall, absent);
-      count(bucket->name + " If-None-Match", 1.2);
+      count(bucket->name + " If-None-Match", 1.2, 3.2);
       put(bucket, key + "-block", kOneBlock);
-      count(bucket->name + " PUT of a block", 1.5);
+      count(bucket->name + " PUT of a block", 1.5, 3.2 + versions);
       DeleteRequest remove;
       remove.bucket = bucket, remove.key = key;
       done(at().objects().remove(std::move(remove), soon()));
-      count(bucket->name + " DELETE", 1.2);
+      count(bucket->name + " DELETE", 1.2, 2.2);
     }
     done(start_copy(key + "-block", key + "-copy"));
-    count("copy", 3.5);
+    count("copy", 3.5, 5.2);
     upload(key + "-parts");
-    count("complete", 4.5);
+    count("complete", 4.5, 8.2);
   }
 
   SimLoop loop_;
@@ -330,12 +339,14 @@ class Sites {
   BucketRef plain_, versioned_;
   size_t through_ = 0;
   int writes_ = 0;
+  bool tolerates_two_ = false;
   double last_ = 0;
   std::map<std::pair<std::string, double>, double> slowest_;  // by name and goal
 };
 
-bool all_meet_goals(size_t nodes, size_t sites, bool zones) {
+bool all_meet_goals(size_t nodes, size_t sites, bool zones, bool tolerates_two = false) {
   Sites world(nodes, sites, zones);
+  if (tolerates_two) world.tolerate_two();
   bool good = true;
   for (size_t node = 0; node < nodes; ++node)
     good = world.meets_goals(node, sites == 2 && node % 2 == 0) && good;
@@ -350,7 +361,8 @@ int main() {
   use_seeded_sodium();
   if (sodium_init() < 0) return 2;
   covey::set_log_level("off");
-  const bool three_sites = all_meet_goals(3, 3, true), five_nodes = all_meet_goals(5, 3, true);
+  const bool three_sites = all_meet_goals(3, 3, true),
+             five_nodes = all_meet_goals(5, 3, true) && all_meet_goals(5, 3, true, true);
   const bool far_box = all_meet_goals(3, 2, false);
   const bool copies = Sites(3, 3, true).copies_what_a_quorum_has() &&
                       Sites(3, 3, true).copies_that_are_cut_off_leave_nothing();

@@ -5,6 +5,7 @@
 #include "features/import/feature.h"
 #include "features/restore/feature.h"
 #include "store/block/block_rows.h"
+#include "store/erasure/service.h"
 #include "store/objects/imported/old_store.h"
 
 namespace covey::sim {
@@ -269,6 +270,7 @@ Task<void> Incarnation::serve_when_ready() {
   if (scope_.stop_requested()) co_return;
   storage_->start();
   restorer().page_versions = 3;  // so that faults come between its pages
+  if (node_.erasure_lead_bytes) storage_->erasure().lead_bytes_max = *node_.erasure_lead_bytes;
   cluster_->own().set_space(runtime_.clock.now(), node_.capacity_bytes,
                             node_.capacity_bytes / 2);  // it may have changed since
   serving_ = true;

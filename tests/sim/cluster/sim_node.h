@@ -166,6 +166,7 @@ class SimNode {
   uint64_t large_from = ResyncSettings().large_from;
   size_t dead_run_rows = WalkLimits().run_rows;
   Duration erasure_pause = StorageTuning().erasure_pause;
+  std::optional<uint64_t> erasure_lead_bytes;
   SimRng sample_rng = host.rng;  // a copy, so that samples do not change what old seeds replay
   uint64_t evict_below_percent = StorageTuning().evict_below_percent;
   bool has_aes = true;

@@ -58,8 +58,17 @@ Task<void> TwoDead::look_at_what_has_quorum() {
     auto set = co_await at->objects().buckets().set(kSimBucket, "tagging", std::move(value),
                                                     at->clock().after(kTwoDeadDeadline));
     world_.trace.line("n{}: a setting of the bucket changes: {}", node->number, set.has_value());
+    const bool serves_all = at->cluster().layout()->current.tolerance == 2;
+    if (serves_all) {
+      const bool listed = co_await client.list(at, "", 3);
+      if (!set || !listed) world_.complain("a bucket is not fully served without two nodes");
+    }
     for (const std::string& key : world_.keys) {
-      if (!has_quorum(world_.bucket->space.partition(key))) continue;
+      if (!serves_all && !has_quorum(world_.bucket->space.partition(key))) continue;
+      if (serves_all) {
+        const bool had = co_await client.read(at, key, false);
+        if (!had) world_.complain("a key cannot be read without two nodes: " + key);
+      }
       bool written = co_await client.put(at, key, KeyOp::Kind::kPut);
       if (!written) world_.complain("a key with a quorum cannot be written: " + key);
       bool read = co_await client.read(at, key, false);

@@ -1,6 +1,7 @@
 // TwoDead: at the end of some runs two of five nodes or more die while clients are at work. Names
 // and settings of buckets are known all the same, and every key whose own partition has a quorum is
-// served (docs/internals/adr/0016-bucket-copies.md).
+// served (docs/internals/adr/0016-bucket-copies.md). If the cluster tolerates two failures,
+// everything is.
 #pragma once
 
 #include <vector>

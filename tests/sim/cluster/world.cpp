@@ -130,6 +130,7 @@ World::World(uint64_t the_seed, const std::string& only, Trace::Print print)
     nodes.back()->has_aes = i != knobs.without_aes;
     if (!knobs.encrypt) nodes.back()->config.encryption = "off";
     if (knobs.erasure.drawn) nodes.back()->erasure_pause = knobs.erasure.pause;
+    nodes.back()->erasure_lead_bytes = knobs.erasure.lead_bytes;
     if (knobs.erasure.crowded) nodes.back()->evict_below_percent = 101;
     if (knobs.erasure.slow_dirs) {
       nodes.back()->config.data_dirs.emplace_back("/data/slow");
@@ -261,6 +262,10 @@ bool World::form() {
   for (SimNode* node : in_service()) node->start();
   if (!run_until_joined(*this, [this] { return formed(); }, kFormWithin)) {
     complain("the cluster does not form");
+    return false;
+  }
+  if (knobs.begins_tolerant && !tolerate_two(*this, kFormWithin)) {
+    complain("the cluster cannot be set to tolerate two failures");
     return false;
   }
   trace.line("formed");
@@ -507,13 +512,15 @@ void World::last_checks(ErasureLoad& erasure) {
   if (good_ && knobs.erasure.drawn) {
     erasure.check();
     loop.run(look_at_everything());
-    if (good_ && (knobs.two_dead || knobs.lose_majority)) erasure.undo_all();
+    const bool is_wide = in_service().front()->now()->cluster().layout()->current.tolerance == 2;
+    if (good_ && knobs.two_dead && !is_wide) erasure.undo_all();
   }
   if (good_ && knobs.disks_leave) disks->leave_and_return();
   if (good_) check_sizes();
   if (good_ && knobs.two_dead && !TwoDead(*this).run()) return;
   if (good_ && knobs.two_dead && links_) links_->check();
   if (good_ && knobs.two_dead && import_) import_->check();
+  if (good_ && knobs.lose_majority && knobs.erasure.drawn) erasure.undo_all();
   if (good_ && knobs.lose_majority) MajorityLoss(*this).run();
   if (good_ && accounts_) accounts_->check();
   loop.run_for(kSettle);

@@ -66,6 +66,40 @@ TEST_CASE("any of three boxes may go while all have their blocks") {
   EXPECT((boxes.health().serves_all && boxes.health().fully_replicated));
 }
 
+TEST_CASE("status tolerates two failures only while all data allows it") {
+  ThreeBoxes boxes;
+  Layout& layout = boxes.layout.current;
+  for (uint8_t n = 4; n <= 5; ++n) {
+    NodeView node = boxes.nodes.front();
+    node.id.bytes[0] = n, node.name = "n" + std::to_string(n);
+    layout.members.push_back({node.id, node.name, "z", 1});
+    boxes.nodes.push_back(std::move(node));
+  }
+  layout.copies = 5, layout.tolerance = 2;
+  layout.assignment.assign(8, {0, 1, 2, 3, 4});
+  layout.columns.assign(8, {0, 1, 2, 3, 4});
+  const auto reasons = [&boxes](size_t first, size_t second) {
+    return judge_departures(boxes.layout, boxes.nodes,
+                            {boxes.nodes[first].id, boxes.nodes[second].id}, &boxes.buckets)
+        .reasons;
+  };
+  EXPECT(boxes.health().summary == "healthy: 5 nodes, tolerates 2 failures");
+  EXPECT(reasons(0, 1).empty());
+  boxes.nodes[2].gaps.narrow = {3};
+  EXPECT(boxes.health().summary == "healthy: 5 nodes, tolerates 1 failure");
+  EXPECT(reasons(0, 1).at(0).contains("erasure-coded 2+1"));
+  EXPECT(reasons(0, 4).empty());
+  boxes.nodes[2].gaps = {.unchecked = {3}};
+  EXPECT_FALSE(boxes.health().tolerates_two);
+  EXPECT(reasons(0, 4).at(0).contains("n3 has not checked its blocks"));
+  boxes.nodes[2].gaps = {};
+  boxes.nodes[4].no_room = true;
+  EXPECT_FALSE(boxes.health().tolerates_two);
+  boxes.nodes[4].no_room = false;
+  boxes.hide_two();
+  EXPECT_FALSE(boxes.health().tolerates_two);
+}
+
 TEST_CASE("status advises to wait for a replacement only while it answers") {
   ThreeBoxes boxes;
   boxes.nodes[2].silent = true;

@@ -108,7 +108,7 @@ class World {
   std::map<int, std::pair<std::string, uint64_t>> zone_and_capacity;
   std::map<int, uint64_t> free_bytes;
   std::map<int, ErrorCode> block_errors;  // these nodes take no blocks
-  bool auto_layout = true, wants_columns = false;
+  bool auto_layout = true, wants_columns = false, has_wide_stripes = false;
   SelfHealingSetting self_healing;
   std::map<int, SelfHealingSetting> stale_self_healing;  // until the node catches up
   uint32_t level = 1;                                    // that the next start() knows
@@ -311,8 +311,10 @@ class FakeData final : public DataMover {
   }
   Task<Result<PartitionSizes>> sizes() override {
     PartitionSizes sizes(cluster_.layout()->current.partitions());
-    for (PartitionId p = 0; p < sizes.size(); ++p)
+    for (PartitionId p = 0; p < sizes.size(); ++p) {
       sizes[p].bytes = world_.heavy.contains(p) ? 50 * kMiB : 1000;
+      sizes[p].has_wide_stripes = world_.has_wide_stripes ? 1 : 0;
+    }
     co_return sizes;
   }
   bool wants_columns() const override { return world_.wants_columns; }

@@ -61,7 +61,7 @@ TEST_CASE("an upgraded cluster of five keeps its buckets on all of them, at the 
   REQUIRE(world.run_until_settled(5));
   const PartitionId buckets = buckets_partition(world.at(0).layout()->current.partitions());
   for (int n = 0; n < 5; ++n) {
-    EXPECT(world.at(0).layout()->current.replicas(buckets).size() == kCopiesMax);
+    EXPECT(world.at(0).layout()->current.replicas(buckets).size() == kCopiesDefault);
     install(world, n, kBucketCopiesLevel);
   }
   auto widened = [&] {

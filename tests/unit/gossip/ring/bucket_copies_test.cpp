@@ -66,7 +66,8 @@ TEST_CASE("with five nodes or more any two may die, and the buckets are still kn
     Layout layout = next_layout(nullptr, in_zones(zones));
     EXPECT(layout.replicas(kBuckets).size() == kBucketCopies);
     EXPECT(any_two_may_die(layout));
-    for (PartitionId p = 1; p < kPartitions; ++p) EXPECT(layout.replicas(p).size() == kCopiesMax);
+    for (PartitionId p = 1; p < kPartitions; ++p)
+      EXPECT(layout.replicas(p).size() == kCopiesDefault);
   }
 }
 
@@ -77,7 +78,7 @@ TEST_CASE("a zone of three or more may die as before") {
     EXPECT(any_zone_may_die(next_layout(nullptr, in_zones(zones))));
   }
   // Of these five three would have to be in one zone.
-  EXPECT(bucket_copies(in_zones("aaabc")) == kCopiesMax);
+  EXPECT(bucket_copies(in_zones("aaabc")) == kCopiesDefault);
 }
 
 TEST_CASE("fewer than five nodes keep buckets as everything else") {

@@ -41,7 +41,7 @@ TEST_CASE("a replica keeps its column through every change, and the layout its b
         const auto before = column_of(state.current, p, node),
                    then = column_of(*state.next, p, node);
         const bool stays = has_node(sets.current, node);
-        EXPECT(then.has_value() == (sets.next.size() == kColumns));
+        EXPECT(then.has_value() == (sets.next.size() == kCopiesDefault));
         if (before && then) EXPECT(before == then);
         EXPECT(column_of(state, p, node) == (stays && !before ? std::nullopt : then));
         EXPECT(is_needed_for_blocks(state, p, node) == (!stays || before != then));
@@ -67,7 +67,7 @@ TEST_CASE("after a recovery only partitions that still have three replicas have 
   EXPECT(decode_layout_state(encode_layout_state(left)).value() == left);
   for (PartitionId p = 1; p < 64; ++p)
     for (const NodeId& node : left.current.replicas(p)) {
-      const bool whole = left.current.replicas(p).size() == kColumns;
+      const bool whole = left.current.replicas(p).size() == kCopiesDefault;
       EXPECT(column_of(left, p, node) == (whole ? column_of(state, p, node) : std::nullopt));
     }
 }

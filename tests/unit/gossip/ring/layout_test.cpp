@@ -85,7 +85,7 @@ TEST_CASE("a state of before the levels is read; one of a later release says wha
   EXPECT(state->current.partitions() == 2);
 
   std::string later = encode_layout_state(*state);
-  later[0] = 9, later[1] = 3;
+  later[0] = 10, later[1] = 3;
   auto refused = decode_layout_state(later);
   REQUIRE(refused.is(ErrorCode::kNotImplemented));
   EXPECT(refused.error().message.find("level 3") != std::string::npos);

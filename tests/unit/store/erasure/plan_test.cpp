@@ -24,8 +24,8 @@ TEST_CASE("the hottest user of a version decides its profile") {
   const StorageProfile cold{true, true}, hot;
   const ErasurePlan plan = plan_erasure(facts_of({0, 1, 2, 3, 4}, {cold}));
   EXPECT(plan.step == PlanStep::kCode);
-  EXPECT(plan.pairs == 2);
-  EXPECT(plan.half_bytes == 2'000'000);
+  EXPECT(plan.blocks == 4);
+  EXPECT(plan.saved_bytes() == 2'000'000);
   EXPECT(plan.slow);
   const ErasurePlan shared = plan_erasure(facts_of({0, 1, 2, 3, 4}, {cold, hot}));
   EXPECT(shared.step == PlanStep::kNothing);
@@ -35,7 +35,7 @@ TEST_CASE("the hottest user of a version decides its profile") {
 TEST_CASE("a coded version stays so until a user, or the layout, needs copies") {
   auto step_of = [](const std::vector<StorageProfile>& users, auto change) {
     ErasureFacts facts = facts_of({0, 2, 4}, users);
-    facts.row = CodedRow{2, true};
+    facts.rows[ErasureCode::kNarrow] = CodedRow{4, true};
     change(facts);
     return plan_erasure(facts).step;
   };
@@ -49,6 +49,26 @@ TEST_CASE("a coded version stays so until a user, or the layout, needs copies") 
   EXPECT(step_of({{true}}, [](ErasureFacts& facts) { facts.column = 1; }) == PlanStep::kCode);
 }
 
+TEST_CASE("a version is converted to the layout's code, even if no object is known to use it") {
+  for (const std::vector<StorageProfile>& users : {std::vector<StorageProfile>{{true}}, {}}) {
+    ErasureFacts facts = facts_of({0, 2, 4}, users);
+    facts.rows[ErasureCode::kNarrow] = CodedRow{4, true};
+    facts.code = ErasureCode::kWide;
+    const ErasurePlan plan = plan_erasure(facts);
+    EXPECT((plan.step == PlanStep::kCode && plan.converts && plan.blocks == 5));
+    EXPECT((plan.data_bytes == 4'000'000 && plan.column_bytes == 2'000'000));
+  }
+}
+
+TEST_CASE("a single block that was coded 3+2 becomes full copies under 2+1") {
+  ErasureFacts facts;
+  facts.wanted.add({true}, 1), facts.wanted.bytes = 500'000;
+  facts.rows[ErasureCode::kWide] = CodedRow{1, true};
+  facts.column = 1, facts.any_class_coded = true;
+  const ErasurePlan plan = plan_erasure(facts);
+  EXPECT((plan.step == PlanStep::kUndo && plan.blocks == 1 && plan.unpaired_bytes == 500'000));
+}
+
 TEST_CASE("a small body stays on the fast disk") {
   ErasureFacts facts;
   facts.wanted.add({true, true}, 1);
@@ -59,7 +79,7 @@ TEST_CASE("a small body stays on the fast disk") {
 
 TEST_CASE("a message about coding survives its byte form, and no part of one decodes") {
   ErasureMessage message{ErasureMessage::Kind::kCopyClasses, 7, 9};
-  message.codings.push_back({{}, 3, true});
+  message.codings = {{{}, 6, true}, {{}, 5, false, ErasureCode::kWide}};
   message.copies.push_back({{}, {}, {}, "STANDARD_IA"});
   const std::string bytes = encode_erasure_message(message);
   EXPECT(encode_erasure_message(decode_erasure_message(bytes).value()) == bytes);

@@ -39,6 +39,7 @@ covey_firewall: true
 covey_journal_size: 200M
 covey_watchdog: 15s
 
+covey_tolerate: 0
 covey_users: []
 covey_cluster_file: ""
 covey_cluster_secrets: {}

@@ -147,6 +147,11 @@ argument_specs:
             type: list
             elements: str
             description: The buckets to create for this user.
+      covey_tolerate:
+        type: int
+        default: 0
+        choices: [0, 1, 2]
+        description: How many nodes may fail at once. 2 requires five data nodes, and 0 leaves the setting unchanged.
       covey_cluster_file:
         type: str
         default: ""

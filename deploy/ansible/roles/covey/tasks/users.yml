@@ -1,4 +1,4 @@
-# Makes the users of covey_users who do not exist yet, and their buckets, then applies the cluster file. Runs on one box.
+# Makes the users of covey_users who do not exist yet, and their buckets, then applies the cluster file and covey_tolerate. Runs on one box.
 - name: List the users
   ansible.builtin.command: covey user list --json
   register: covey_known
@@ -58,3 +58,7 @@
 - name: Apply the cluster file
   ansible.builtin.include_tasks: apply.yml
   when: covey_cluster_file | length > 0
+
+- name: Set the number of failures to tolerate
+  ansible.builtin.include_tasks: tolerate.yml
+  when: covey_tolerate | int > 0
