@@ -52,8 +52,8 @@ Exit run_class_set(const Cli& cli, const ClassOptions& wanted) {
   if (!request.coded.has_value() && !request.slow.has_value())
     return usage_error("one of --coded, --copies, --slow or --fast is required");
   if (wanted.coded && !cli.json) {
-    TRY(const api::ClassList before, cli.ask(api::kListClasses));
-    const bool is_wide = before.code == "3+2";
+    const auto before = cli.ask(api::kListClasses);  // the key may lack that permission
+    const bool is_wide = before && before->code == "3+2";
     fmt::print(stderr,
                "! Erasure-coded objects survive the loss of any {}. Unlike objects stored as "
                "copies, they\n  are lost if a {} node fails permanently before the first has "

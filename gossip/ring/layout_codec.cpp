@@ -8,7 +8,7 @@
 // lacks. Format 2, still read, has no level, no count of replicas and no recovery; 3 only no level.
 // Format 5 stands for 4 where the buckets' partition has more than `copies` replicas: releases that
 // do not know that refuse it. Format 6 stands for both where the layouts have columns: there a
-// partition with three replicas is followed by their columns, a byte each.
+// partition with `copies` replicas is followed by their columns, a byte each.
 // Format 7 has roles: a byte after `joint` says whether there are columns, one after each member
 // whether it is an arbiter, and `varint gateways | (id | name)*` follows the recovery.
 // Format 8 is format 7 followed by `varint evicted | (id | name)*`.

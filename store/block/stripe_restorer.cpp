@@ -18,7 +18,8 @@ constexpr int kStripeSearchesMax = 3;
 }  // namespace
 
 // One bad block beside a dead box loses a coded stripe, and must not keep a box that was removed in
-// the layout. If more are removed and down than may fail, one is more likely drained than dead.
+// the layout. If more are removed and down than a code tolerates, one is more likely drained than
+// dead.
 bool StripeRestorer::may_come_back(PartitionId home, const NodeId& node) const {
   const auto state = topology_.layout();
   if (state->replaced(node)) return false;
@@ -26,8 +27,14 @@ bool StripeRestorer::may_come_back(PartitionId home, const NodeId& node) const {
     return state->has_departed(one) && !topology_.alive(one);
   };
   if (!coverage_.is_possible() || !is_gone(node)) return true;
-  return std::cmp_greater(std::ranges::count_if(state->current.replicas(home), is_gone),
-                          state->current.tolerance);
+  uint32_t gone = 0, narrow_gone = 0;
+  for (const NodeId& one : state->current.replicas(home)) {
+    if (!is_gone(one)) continue;
+    ++gone;
+    if (column_of(state->current, home, one) < all_columns(ErasureCode::kNarrow)) ++narrow_gone;
+  }
+  return gone > state->current.tolerance ||
+         (narrow_gone > 1 && coverage_.may_use(home, ErasureCode::kNarrow));
 }
 
 Task<Result<std::vector<BlockId>>> StripeRestorer::nowhere(PartitionId home,
@@ -85,9 +92,12 @@ Task<Result<FetchedBlock>> StripeRestorer::fetch_from(NodeId node, BlockKey key,
   co_return FetchedBlock{key, std::move(record.first.owner), std::move(record.second), {}};
 }
 
-// False: a source has failed, and is not tried again for that block.
+// False: a source has failed, and is not tried again for that block. Parity comes first, so that
+// nothing is transferred for a version that has none.
 Task<bool> StripeRestorer::fetch_inputs(Search& search) {
-  for (const BlockId& id : search.inputs()) {
+  std::vector<BlockId> inputs = search.inputs();
+  std::ranges::reverse(inputs);
+  for (const BlockId& id : inputs) {
     if (search.fetched.contains(id)) continue;
     std::vector<NodeId>& sources = search.sources.at(id);
     const NodeId node = sources.front();
@@ -109,6 +119,23 @@ Task<bool> StripeRestorer::fetch_inputs(Search& search) {
         std::max(search.deadline, runtime_.clock.after(std::min(allowed, kStripeAnswerWithin)));
   }
   co_return true;
+}
+
+// With three replicas there is only one code, so the layout says who should have the inputs. That
+// saves a round trip.
+Task<bool> StripeRestorer::fetch_from_columns(Search& search) {
+  const auto state = topology_.layout();
+  const BlockKey key = search.key;
+  if (search.takes_copy || is_parity(key.id) || state->current.copies != kCopiesDefault)
+    co_return false;
+  const Stripe stripe = Stripe::of_data(key.id, ErasureCode::kNarrow, kFirstParityIndex);
+  for (const NodeId& node : state->current.replicas(key.home)) {
+    const std::optional<uint8_t> column = column_of(state->current, key.home, node);
+    const std::optional<BlockId> id = column ? stripe.block(*column) : std::nullopt;
+    if (id && id != key.id && topology_.alive(node)) search.sources[*id].push_back(node);
+  }
+  if (search.inputs().empty()) co_return false;
+  co_return co_await fetch_inputs(search);
 }
 
 // Fetches the inputs as soon as enough are known. Replicas that gossip reports as dead are asked
@@ -159,11 +186,13 @@ Task<Status> StripeRestorer::collect(Search& search) {
 }
 
 Task<Result<FetchedBlock>> StripeRestorer::restore(Search search) {
-  Status found = co_await collect(search);
-  // A replica may have exchanged its blocks for others between its answer and the fetch.
-  for (int searches = 1; !found && search.outdated && searches < kStripeSearchesMax; ++searches) {
+  const bool has_inputs = co_await fetch_from_columns(search);
+  Status found;
+  for (int searches = 0; !has_inputs && searches < kStripeSearchesMax; ++searches) {
     search.sources.clear(), search.unsure = search.outdated = false;
     found = co_await collect(search);
+    // A replica may have exchanged its blocks for others between its answer and the fetch.
+    if (found || !search.outdated) break;
   }
   CO_TRY_STATUS(std::move(found));
   const BlockId id = search.key.id;

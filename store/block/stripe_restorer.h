@@ -62,6 +62,7 @@ class StripeRestorer {
     std::vector<BlockId> inputs() const;
   };
   Task<Result<FetchedBlock>> restore(Search search);
+  Task<bool> fetch_from_columns(Search& search);
   Task<Status> collect(Search& search);
   Task<bool> fetch_inputs(Search& search);
   Task<Result<FetchedBlock>> fetch_from(NodeId node, BlockKey key, TimePoint deadline,

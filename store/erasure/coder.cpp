@@ -202,6 +202,15 @@ void Coder::compact_thinned() {
     blocks_.segments().compaction().set_thinned(segment);
 }
 
+Task<bool> Coder::has_lost_block(PartitionId home, Coding coding) {
+  std::vector<BlockId> ids;
+  ids.reserve(coding.blocks);
+  for (uint32_t index = 0; index < coding.blocks; ++index) ids.push_back({coding.version, index});
+  const auto lost = co_await blocks_.restorer().lost_of(home, std::move(ids),
+                                                        runtime_.clock.after(kCodedBlockWithin));
+  co_return lost && !lost->empty();
+}
+
 Task<Status> Coder::undo(PartitionId home, Coding coding) {
   for (uint32_t index = 0; index < coding.blocks; ++index) {
     const BlockKey key{home, {coding.version, index}};

@@ -38,6 +38,8 @@ class Coder {
   // Cuts down those of them that all replicas have prepared.
   // `tells`: the others hear that it is worth asking.
   Task<Result<Cut>> cut(PartitionId home, std::vector<Coding> codings, bool tells);
+  // False also if a replica does not answer.
+  Task<bool> has_lost_block(PartitionId home, Coding coding);
   // Gets all data blocks back.
   Task<Status> undo(PartitionId home, Coding coding);
   Task<Status> move_to_slow(PartitionId home, VersionId version);

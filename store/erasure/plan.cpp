@@ -65,10 +65,10 @@ ErasurePlan plan_erasure(const ErasureFacts& facts) {
   const bool wanted = facts.column && facts.wanted.named && facts.wanted.profile.coded;
   if ((wanted || may_stay) && plan.blocks > 0) {
     if (!has_only_column(facts, plan.blocks)) plan.step = ErasurePlan::Step::kCode;
-    plan.converts = has_other_code && facts.rows.is_cut();
   } else if (in_stripes > 0) {
     plan.step = ErasurePlan::Step::kUndo, plan.blocks = in_stripes;
   }
+  plan.converts = has_other_code && facts.rows.is_cut();
   return plan;
 }
 

@@ -35,7 +35,7 @@ struct ErasurePlan {
   enum class Step { kNothing, kCode, kUndo } step = Step::kNothing;
   uint32_t blocks = 0;  // to code, or to undo
   bool slow = false;
-  bool converts = false;  // the step replaces the other code
+  bool converts = false;  // the step removes the other code
   // Estimates, because the sizes of other replicas' blocks are not known here.
   uint64_t data_bytes = 0;      // in the stripes that exist, or else in those that would
   uint64_t unpaired_bytes = 0;  // of those, a last block that has no partner

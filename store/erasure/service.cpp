@@ -150,7 +150,7 @@ Task<Status> ErasureService::pass() {
   const bool is_due = has_changed() || deps_.runtime.clock.now() >= next_pass_;
   const auto state = deps_.topology.layout();
   changed_ = false, replicas_ = state->current.copies, tolerance_ = state->current.tolerance;
-  if (is_due) failed_ = Status(), waits_.clear(), slow_is_full_ = is_full_ = false;
+  if (is_due) failed_ = Status(), waits_.clear(), slow_is_full_ = is_full_ = is_ahead_ = false;
   Status done = co_await follow_hints();
   if (done && is_due) done = co_await count_and_work();
   prepared_.clear(), prepared_bytes_ = lead_bytes_ = 0;
@@ -218,6 +218,7 @@ Result<ErasureService::Work> ErasureService::look_at(PartitionId home, const Ver
   work.plan = plan_erasure(facts);
   work.coding = {version, work.plan.blocks, work.plan.slow, code};
   work.is_cut = facts.rows.is_cut(), work.has_blocks = !facts.blocks.empty();
+  work.was_prepared = facts.rows[code].has_value();
   // What is about to be cut down moves then.
   if (!work.plan.slow || !segments.has_slow_dirs() || work.plan.step == ErasurePlan::Step::kCode)
     return work;
@@ -233,7 +234,7 @@ void ErasureService::Work::add_to(ErasureFigures& figures) const {
     figures.coded_bytes += plan.data_bytes, figures.column_bytes += plan.column_bytes;
     figures.unpaired_bytes += plan.unpaired_bytes;
   }
-  if (plan.step == ErasurePlan::Step::kCode && plan.converts)
+  if (plan.converts)
     figures.to_convert_bytes += std::max<uint64_t>(plan.data_bytes, kCopiesMax);
   else if (plan.step == ErasurePlan::Step::kCode)
     figures.to_free_bytes += std::max<uint64_t>(is_cut ? 0 : plan.saved_bytes(), 1);
@@ -318,6 +319,7 @@ Task<Status> ErasureService::work_on(PartitionId home, Work work) {
     take_off(left.to_undo_bytes, share.to_undo_bytes),
         take_off(left.freed_bytes, share.freed_bytes);
     take_off(left.coded_bytes, share.coded_bytes), take_off(left.column_bytes, share.column_bytes);
+    take_off(left.to_convert_bytes, share.to_convert_bytes);
     left.codable_bytes += share.freed_bytes;
     CO_TRY_STATUS(note(undone));
   }
@@ -327,7 +329,8 @@ Task<Status> ErasureService::work_on(PartitionId home, Work work) {
     if (moved) take_off(left.to_move_bytes, work.to_move_bytes);
     CO_TRY_STATUS(note(moved));
   }
-  if (plan.step != ErasurePlan::Step::kCode || is_full_) co_return Status();
+  if (plan.step != ErasurePlan::Step::kCode || is_full_ || (plan.converts && is_ahead_))
+    co_return Status();
   if (std::string why = why_no_coding(home); !why.empty() && !SEEDED_BUG("forms-any-epoch")) {
     waits_ = std::move(why);
     co_return Status();
@@ -335,6 +338,11 @@ Task<Status> ErasureService::work_on(PartitionId home, Work work) {
   const Status prepared = co_await coder_.prepare(home, work.coding);
   is_full_ = prepared.is(ErrorCode::kNoSpace);
   if (!prepared) co_return note(prepared);
+  // The others can never confirm such a version, so waiting for them would stop the conversion.
+  if (plan.converts && work.was_prepared && !SEEDED_BUG("wide-waits-for-lost")) {
+    const bool is_lost = co_await coder_.has_lost_block(home, work.coding);
+    if (is_lost) co_return Status();
+  }
   prepared_.push_back(work.coding), prepared_bytes_ += plan.data_bytes / 2;
   if (plan.converts) lead_bytes_ += plan.data_bytes;
   if (prepared_.size() < kPreparedMax && prepared_bytes_ < kPreparedBytesMax &&
@@ -380,14 +388,18 @@ uint64_t ErasureService::allowed_lead() const {
 }
 
 // The slowest replica never waits. Another one may be between two passes, so the limit is twice
-// their period. The next pass then repeats the versions that the others may have missed.
+// their period. This pass then converts no more, and the next one repeats the versions that the
+// others may have missed.
 Task<Status> ErasureService::await_others(PartitionId home, std::vector<Coding> last) {
   const Duration patience = std::max(2 * period_, kAwaitOthersMin);
   for (TimePoint until = deps_.runtime.clock.after(patience); lead_bytes_ > allowed_lead();) {
     const bool go_on = co_await deps_.scope.sleep(deps_.runtime.clock, kErasureLookEvery / 4);
     if (!hints_.empty()) until = deps_.runtime.clock.after(patience);
-    if (!go_on || has_changed() || deps_.runtime.clock.now() >= until)
-      co_return fail(ErrorCode::kCancelled);
+    if (!go_on || has_changed()) co_return fail(ErrorCode::kCancelled);
+    if (deps_.runtime.clock.now() >= until) {
+      is_ahead_ = true, lead_bytes_ = 0, waits_ = "waiting for the other replicas to catch up";
+      break;
+    }
     CO_TRY_STATUS(co_await follow_hints());
     CO_TRY(const size_t confirmed, co_await cut(home, last, true));
     if (confirmed > 0 || !why_no_coding(home).empty()) lead_bytes_ = 0;

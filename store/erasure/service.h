@@ -52,7 +52,7 @@ class ErasureService final : public PeerHandler {
     Coding coding;
     ErasurePlan plan;
     uint64_t to_move_bytes = 0;
-    bool is_cut = false, has_blocks = false;
+    bool is_cut = false, has_blocks = false, was_prepared = false;
     void add_to(ErasureFigures& figures) const;
   };
   bool has_changed() const;
@@ -91,6 +91,7 @@ class ErasureService final : public PeerHandler {
   Status failed_;  // the first thing in this pass that an operator should hear of
   // Found in this pass. Each further try would read a block in vain.
   bool is_full_ = false, slow_is_full_ = false;
+  bool is_ahead_ = false;  // of the other replicas, which did not catch up in this pass
   std::string waits_;
 };
 

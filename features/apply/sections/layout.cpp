@@ -17,7 +17,7 @@ Status check_layout_section(const Inventory&, const Doc&, EntryChange& change) {
   return wrong_field("tolerate", "tolerate must be 1 or 2");
 }
 
-// The file cannot accept a disk that would be nearly full, but it does ask for less redundancy.
+// A file that asks for less redundancy accepts the plan's warnings, as --yes does.
 Task<Status> write_layout_section(const Inventory& inventory, const EntryChange& change) {
   const uint64_t tolerate = change.number("tolerate");
   api::LayoutEdit request{.accepted = tolerate == 1, .tolerate = tolerate};

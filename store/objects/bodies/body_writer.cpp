@@ -53,7 +53,8 @@ struct ReadBlock {
 };
 
 // A partial stripe has as much parity as a full one. With 3+2, a body of known size is therefore
-// divided into a multiple of three blocks.
+// divided into a multiple of three blocks. Rounding to chunks can defeat that for large bodies,
+// where one stripe matters little.
 size_t block_bytes_for(const Layout& layout, int64_t declared, bool encrypt) {
   constexpr uint64_t kWidth = data_columns(ErasureCode::kWide);
   const uint64_t usual = encrypt ? kCipherBlockBytes : kBlockBytes;

@@ -10,6 +10,8 @@ large_partitions = executable('large_partitions', 'large_partitions_main.cpp', c
 test('large_partitions', large_partitions, suite: ['sim', 'extended'], timeout: 600)
 small_objects = executable('small_objects', 'small_objects_main.cpp', cpp_args: no_exceptions, link_whole: optimised['3'], kwargs: in_world)
 test('small_objects', small_objects, args: ['--seeds', get_option('b_sanitize') == 'none' ? '3' : '1'], suite: ['sim', 'extended'], timeout: 600)
+lost_stripe = executable('lost_stripe', 'lost_stripe_main.cpp', cpp_args: no_exceptions, link_whole: optimised['3'], kwargs: in_world)
+test('lost_stripe', lost_stripe, suite: ['sim', 'extended'], timeout: 600)
 rollbacks = executable('rollbacks', 'rollbacks_main.cpp', cpp_args: no_exceptions, link_whole: optimised['3'], kwargs: in_world)
 test('rollbacks_short', rollbacks, args: ['--seeds', get_option('b_sanitize') == 'none' ? '30' : '4'], suite: ['sim', 'extended'], timeout: 600)
 # A restarted node raised its stored count before its peer had judged it.

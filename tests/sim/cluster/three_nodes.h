@@ -15,13 +15,13 @@ struct ThreeNodes {
   static constexpr size_t kNodes = 3;
   static constexpr Duration kWithin = std::chrono::minutes(10);
 
-  ThreeNodes(uint64_t seed, Trace::Print print)
+  ThreeNodes(uint64_t seed, Trace::Print print, size_t count = kNodes)
       : rng(seed), trace(loop, print), net(loop, rng.split("net")), wires(net) {
     seed_sodium(seed);
     // A network on which a block is under way for a while.
     net.faults.delay_max = std::chrono::milliseconds(rng.chance(0.5) ? 2 : 40);
-    for (size_t i = 0; i < kNodes; ++i) {
-      const SimNode::Place place{i, kNodes, kNodes, 16};
+    for (size_t i = 0; i < count; ++i) {
+      const SimNode::Place place{i, count, count, 16};
       nodes.push_back(std::make_unique<SimNode>(net, wires, rng, trace, place));
       nodes.back()->journal_file_bytes = 4 * kMiB;
       nodes.back()->resync_every = ResyncSettings().every;
@@ -50,12 +50,12 @@ struct ThreeNodes {
     return made.has_value();
   }
 
-  // Three members, each with all rows.
+  // All are members, each with all its rows.
   bool is_caught_up() const {
-    return std::ranges::all_of(nodes, [](const auto& node) {
+    return std::ranges::all_of(nodes, [this](const auto& node) {
       if (!node->serving()) return false;
       const auto state = node->now()->cluster().layout();
-      return !state->joint() && state->current.members.size() == kNodes &&
+      return !state->joint() && state->current.members.size() == nodes.size() &&
              state->current.find(node->id) && node->now()->storage().resync_progress().behind == 0;
     });
   }

@@ -120,3 +120,17 @@ TEST_CASE("a partition is known to be free of a code only after its rows were lo
   EXPECT(!c.coverage(3).may_use(kHome, ErasureCode::kNarrow));
   EXPECT(c.coverage(3).may_use(kHome, ErasureCode::kWide));
 }
+
+TEST_CASE("a stripe that is still 2+1 is not given up because two of its holders were removed") {
+  CodingCluster c(9, 5, 2);
+  c.code_all();
+  const auto layout = c.with_columns(3);
+  layout->current.tolerance = 2;
+  for (const size_t gone : {0, 2}) {
+    layout->departed.push_back(c.members[gone].id);
+    c.nodes[1].topology.dead.insert(c.members[gone].id);
+    c.isolate(gone);
+  }
+  c.adopt_everywhere(layout);
+  EXPECT(!c.lost(1, {block(1, 0)}));
+}

@@ -6,7 +6,7 @@
   check_mode: false
   failed_when: covey_layout.rc != 0 and not ansible_check_mode
 
-# A lower tolerance is what the inventory asks for, but a disk that would be nearly full is not.
+# A lower tolerance needs --yes. A change that does not fit on the disks is still refused.
 - name: Change the number of failures to tolerate
   ansible.builtin.command: covey layout apply --tolerate {{ covey_tolerate }} --no-wait{{ ' --yes' if covey_tolerate | int == 1 else '' }}
   vars:
