@@ -5,6 +5,7 @@ import itertools
 import json
 import os
 import random
+import statistics
 import time
 from concurrent.futures import ThreadPoolExecutor
 
@@ -195,7 +196,7 @@ def test_coded_objects_of_the_last_release_are_converted_on_disks_that_are_mostl
               " ".join(f"{fill:.0%}" for fill in fills()), flush=True)
 
     stored.run("class", "set", "STANDARD_IA", "--coded")
-    while stored.used() < 0.6 * len(cluster.nodes) * disk_mib * MIB:
+    while statistics.mean(fills()) < 0.6:
         for _ in range(10):
             stored.put(f"object{len(stored.digests)}", 16 * MIB)
         stored.wait_used(1.54 * stored.bytes)

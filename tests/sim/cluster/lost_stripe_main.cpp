@@ -30,10 +30,11 @@ struct FiveNodes : ThreeNodes {
       }
     return versions;
   }
-  void lose_everywhere(const BlockKey& key) {
+  void corrupt_everywhere(const BlockKey& key) {
     for (size_t node = 0; node < nodes.size(); ++node)
-      if (segments(node).index().has(key))
-        CHECK(loop.run(segments(node).forget({key}, WriteBatch())).has_value());
+      if (const std::optional<BlockPlace> place = segments(node).index().find(key).value())
+        nodes[node]->host.disk.flip_bit("/data/segments/" + SegmentFiles::name(place->segment),
+                                        place->start + place->head_bytes, 1);
   }
 };
 
@@ -49,7 +50,7 @@ void convert_past_a_lost_stripe(FiveNodes& c) {
   CHECK(versions.size() == kObjects);
   const BlockKey first = *versions.begin();
   for (const BlockId& id : Stripe{first.id.version, ErasureCode::kNarrow, 2, 2}.blocks())
-    c.lose_everywhere({first.home, id});
+    c.corrupt_everywhere({first.home, id});
   LayoutEdit wish{.accepted = true, .tolerance = 2};
   EXPECT(c.loop.run(c.at(0).cluster().planner().apply(std::move(wish))).has_value());
   c.loop.run_for(30min);
