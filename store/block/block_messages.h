@@ -39,7 +39,7 @@ enum class BlockMessageKind : uint8_t {
   // From kRolesLevel on.
   kVerify = 13,  // ids, epoch. Reply: one byte for each, '1': the node has read its copy just now,
                  // or is covered by those that it has read, or the version is refused for good.
-                 // kStale: the node has another epoch
+                 // '3': it has read its copy, and is not covered. kStale: it has another epoch
   // At any level: a release that does not know it ignores it, and collects the blocks as orphans.
   kAbandon = 14,  // id: no row will ever name its version, so the blocks are dropped. No reply
   // At any level: a release that does not know them answers kInvalid.

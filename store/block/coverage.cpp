@@ -95,6 +95,16 @@ std::vector<BlockId> Coverage::lacking(const BlockKey& key) const {
   return missing;
 }
 
+std::vector<BlockId> Coverage::stripe_data(const BlockKey& key) const {
+  const std::vector<BlockId> data = data_of(key.id);
+  const uint32_t coded = std::max(rows(key.home, key.id.version).blocks(), data.back().index + 1);
+  std::set<BlockId> ids;
+  for (const BlockId& id : data)
+    for (const ErasureCode code : kErasureCodes)
+      for (const BlockId& other : Stripe::of_data(id, code, coded).data()) ids.insert(other);
+  return {ids.begin(), ids.end()};
+}
+
 bool Coverage::has_data(PartitionId home, const VersionId& version, uint32_t first,
                         uint32_t end) const {
   for (uint32_t index = first; index < end; ++index)

@@ -47,6 +47,8 @@ class Coverage {
   std::vector<BlockId> lacking(const BlockKey& key) const;
   bool is_covered(const BlockKey& key) const { return lacking(key).empty(); }
   bool is_cut(const BlockKey& key) const;
+  // The data blocks of the block's stripes, under both codes.
+  std::vector<BlockId> stripe_data(const BlockKey& key) const;
   // Whether this node has the data blocks [first, end) of the version.
   bool has_data(PartitionId home, const VersionId& version, uint32_t first, uint32_t end) const;
 

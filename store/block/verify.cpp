@@ -23,7 +23,9 @@ Task<Result<std::string>> verify_copies(SegmentStore& segments, const Coverage& 
       if (!read && index.has(copy)) co_return std::unexpected<Error>(read.error());
     }
     CO_TRY(const bool given_back, index.refused_for_good(id.version));
-    answers += given_back || coverage.is_covered(key) ? '1' : '0';
+    const Holding uncovered = index.has(key) ? Holding::kUncovered : Holding::kLacks;
+    answers +=
+        static_cast<char>(given_back || coverage.is_covered(key) ? Holding::kHas : uncovered);
   }
   co_return answers;
 }

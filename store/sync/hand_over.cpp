@@ -178,6 +178,26 @@ Task<Status> HandOver::purge(PartitionId partition, TimePoint deadline) {
   co_return all;
 }
 
+// Those of the blocks that a node with these holdings still needs from this one. It can never
+// become covered for a stripe that has lost a block, so there it is enough that it has the block
+// itself.
+Task<std::vector<BlockId>> HandOver::still_needed(PartitionId partition, std::vector<BlockId> ids,
+                                                  std::vector<Holding> held) {
+  std::vector<BlockId> needed;
+  for (size_t i = 0; i < ids.size(); ++i) {
+    if (is_covered(held[i])) continue;
+    if (held[i] == Holding::kUncovered && !SEEDED_BUG("forms-lost-stripe-kept")) {
+      const BlockKey key{partition, ids[i]};
+      co_await load_block(blocks_.segments().index(), key);
+      const auto lost = co_await blocks_.restorer().lost_of(
+          partition, blocks_.coverage().stripe_data(key), runtime_.clock.after(kHeldAnswerWithin));
+      if (lost && !lost->empty()) continue;
+    }
+    needed.push_back(ids[i]);
+  }
+  co_return needed;
+}
+
 // A folder that has failed or is not mounted may hold the only copy of a block. An operator who
 // replaces the folder accepts that loss.
 Task<Status> HandOver::check_missing(PartitionId partition, Replicas at, TimePoint deadline) {
@@ -215,9 +235,10 @@ Task<Status> HandOver::give_sampled(PartitionId partition, std::vector<BlockId> 
   const size_t count = std::min(ids.size(), kSampledPerBatch);
   for (size_t i = 0; i < count; ++i) sample.push_back(ids[i * ids.size() / count]);
   CO_TRY(const std::vector<Holding> held,
-         co_await blocks_.transfer().verified_at(node, partition, std::move(sample),
+         co_await blocks_.transfer().verified_at(node, partition, sample,
                                                  runtime_.clock.after(kHeldAnswerWithin)));
-  if (std::ranges::all_of(held, is_covered)) co_return Status();
+  sample = co_await still_needed(partition, std::move(sample), held);
+  if (sample.empty()) co_return Status();
   for (size_t first = 0; first < ids.size(); first += kVerifiedAtOnce) {
     const auto some = std::span(ids).subspan(first, std::min(kVerifiedAtOnce, ids.size() - first));
     std::vector<BlockId> batch(some.begin(), some.end());
@@ -232,11 +253,8 @@ Task<Status> HandOver::give_verified(PartitionId partition, std::vector<BlockId>
     CO_TRY(const std::vector<Holding> held,
            co_await blocks_.transfer().verified_at(node, partition, ids,
                                                    runtime_.clock.after(kHeldAnswerWithin)));
-    std::vector<BlockId> lacking;
-    for (size_t i = 0; i < ids.size(); ++i)
-      if (!is_covered(held[i])) lacking.push_back(ids[i]);
-    if (lacking.empty()) co_return Status();
-    ids = std::move(lacking);
+    ids = co_await still_needed(partition, std::move(ids), held);
+    if (ids.empty()) co_return Status();
     if (brings) (void)co_await give(partition, ids, node, runtime_.clock.after(kArbiterStep));
   }
   co_return fail(ErrorCode::kUnavailable,
@@ -251,13 +269,12 @@ Task<Status> HandOver::give(PartitionId partition, std::vector<BlockId> ids, Nod
   if (!asked)
     co_return fail(ErrorCode::kUnavailable,
                    "a replica is not responding: " + asked.error().message);
-  const std::vector<Holding> held = std::move(*asked);
+  ids = co_await still_needed(partition, std::move(ids), std::move(*asked));
   Status all;
-  for (size_t i = 0; i < ids.size(); ++i) {
-    if (is_covered(held[i])) continue;
+  for (const BlockId& id : ids) {
     if (runtime_.clock.now() >= deadline)
       co_return fail(ErrorCode::kUnavailable, "timed out before all blocks were transferred");
-    BlockKey key{partition, ids[i]};
+    BlockKey key{partition, id};
     Status brought = co_await blocks_.transfer().bring(key, node);
     // Dropped here meanwhile, or found bad and set aside: there is nothing to hand over any more.
     // That the other one answered 'corrupt' says nothing of the copy here.

@@ -40,6 +40,8 @@ class HandOver {
                     TimePoint deadline);
   Task<Status> give_sampled(PartitionId partition, std::vector<BlockId> ids, NodeId node,
                             TimePoint deadline);
+  Task<std::vector<BlockId>> still_needed(PartitionId partition, std::vector<BlockId> ids,
+                                          std::vector<Holding> held);
   Task<Status> check_missing(PartitionId partition, Replicas at, TimePoint deadline);
   Task<Status> give_verified(PartitionId partition, std::vector<BlockId> ids, NodeId node);
 

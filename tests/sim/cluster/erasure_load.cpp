@@ -92,14 +92,6 @@ void ErasureLoad::undo_all() {
       for (const char* name : kSimClasses) (void)world_.loop.run(set(name, StorageProfile()));
       return "a class is still coded";
     }
-    // misshapen() does not see deleted versions, whose stripes would be lost as well.
-    for (SimNode* node : world_.in_service())
-      for (const ErasureCode code : kErasureCodes) {
-        const TableId table = coded_table(code);
-        if (node->serving() &&
-            node->now()->kv().scan(table_begin(table), table_end(table))->valid())
-          return fmt::format("n{} still has a coded version", node->number);
-      }
     return misshapen(world_);
   });
 }

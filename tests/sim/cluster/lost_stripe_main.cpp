@@ -1,5 +1,6 @@
 // lost_stripe: five nodes convert their objects from 2+1 to 3+2, and the first one has lost a
-// stripe. One replica can prepare it, and must not wait for the others forever.
+// stripe. One replica can prepare it, and must not wait for the others forever. Then the node with
+// the rest of that stripe is removed, and has to hand it over.
 #include <sodium.h>
 
 #include "base/core/log.h"
@@ -14,7 +15,7 @@ namespace {
 using namespace std::chrono_literals;
 
 constexpr int kObjects = 12;
-constexpr size_t kObjectBytes = 3 * kBlockBytes + 100 * kKiB;  // two narrow stripes
+constexpr size_t kObjectBytes = 4 * kBlockBytes - 100 * kKiB;  // two narrow stripes
 
 struct FiveNodes : ThreeNodes {
   FiveNodes() : ThreeNodes(1, Trace::Print::kNothing, kCopiesMax) {}
@@ -30,32 +31,59 @@ struct FiveNodes : ThreeNodes {
       }
     return versions;
   }
-  void corrupt_everywhere(const BlockKey& key) {
+  // Remembers where the copies are now, because a repair also finds those that were dropped.
+  void note_copies(PartitionId home, const std::vector<BlockId>& ids) {
     for (size_t node = 0; node < nodes.size(); ++node)
-      if (const std::optional<BlockPlace> place = segments(node).index().find(key).value())
-        nodes[node]->host.disk.flip_bit("/data/segments/" + SegmentFiles::name(place->segment),
-                                        place->start + place->head_bytes, 1);
+      for (const BlockId& id : ids)
+        if (const std::optional<BlockPlace> place = segments(node).index().find({home, id}).value())
+          copies.emplace(node, "/data/segments/" + SegmentFiles::name(place->segment),
+                         place->start + place->head_bytes);
   }
+  void corrupt_copies() {
+    for (const auto& [node, path, offset] : copies)
+      if (std::ranges::count(nodes[node]->host.disk.paths(), path) > 0)
+        nodes[node]->host.disk.flip_bit(path, offset, 1);
+  }
+
+  std::set<std::tuple<size_t, std::string, uint64_t>> copies;
 };
 
 void convert_past_a_lost_stripe(FiveNodes& c) {
   for (auto& node : c.nodes) node->erasure_lead_bytes = kBlockBytes;
   CHECK(c.form());
   c.loop.run_for(1min);
+  for (int i = 0; i < kObjects; ++i) EXPECT(c.put(i, kObjectBytes));
+  c.loop.run_for(1min);
+  std::map<BlockKey, uint32_t> all;
+  for (size_t node = 0; node < c.nodes.size(); ++node) all.merge(c.blocks_of(node));
+  const BlockKey first = all.begin()->first;
+  const Stripe lost{first.id.version, ErasureCode::kNarrow, 2, 2};
+  c.note_copies(first.home, lost.data());
   StorageClasses& classes = c.at(0).storage().erasure().classes();
   EXPECT(c.loop.run(classes.set("STANDARD", {true, false}, c.soon())).has_value());
-  for (int i = 0; i < kObjects; ++i) EXPECT(c.put(i, kObjectBytes));
   c.loop.run_for(10min);
   const std::set<BlockKey> versions = c.coded_with(ErasureCode::kNarrow);
-  CHECK(versions.size() == kObjects);
-  const BlockKey first = *versions.begin();
-  for (const BlockId& id : Stripe{first.id.version, ErasureCode::kNarrow, 2, 2}.blocks())
-    c.corrupt_everywhere({first.home, id});
+  EXPECT(versions.size() == kObjects);
+  c.note_copies(first.home, lost.data());
+  c.corrupt_copies();
+
   LayoutEdit wish{.accepted = true, .tolerance = 2};
-  EXPECT(c.loop.run(c.at(0).cluster().planner().apply(std::move(wish))).has_value());
+  EXPECT(c.loop.run(c.at(0).cluster().planner().apply(wish)).has_value());
   c.loop.run_for(30min);
   EXPECT(c.coded_with(ErasureCode::kWide) == versions);
   EXPECT(c.coded_with(ErasureCode::kNarrow) == std::set{first});
+  if (!c.wrong.empty()) return;
+
+  const BlockKey parity{first.home, lost.blocks().back()};
+  size_t holder = 0;
+  while (!c.segments(holder).index().has(parity)) CHECK(++holder < c.nodes.size());
+  const size_t other = holder == 0 ? 1 : 0;
+  wish = {.remove = {"n" + std::to_string(holder)}, .accepted = true, .tolerance = 1};
+  EXPECT(c.loop.run(c.at(other).cluster().planner().apply(wish)).has_value());
+  EXPECT(c.loop.run_until([&] { return c.blocks_of(holder).empty(); }, 30min));
+  size_t copies = 0;
+  for (size_t node = 0; node < c.nodes.size(); ++node) copies += c.blocks_of(node).count(parity);
+  EXPECT(copies == kCopiesDefault);
 }
 
 }  // namespace

@@ -121,7 +121,14 @@ void MajorityLoss::run() {
     node->in_service = node->wanted = true;
     node->start();
   }
-  if (!run_until_joined(world_, [this] { return whole(); }, kRecoverWithin))
+  // The survivors may have to send all their blocks to each new node over a slow uplink.
+  Duration within = kRecoverWithin;
+  if (const uint64_t rate = world_.knobs.network.uplink_bytes_per_second; rate > 0)
+    for (SimNode* node : world_.in_service())
+      if (node->serving())
+        within += std::chrono::seconds(
+            lost.size() * node->now()->storage().blocks().service().usage().used_bytes / rate);
+  if (!run_until_joined(world_, [this] { return whole(); }, within))
     return world_.complain("new nodes do not join the recovered cluster");
   world_.trace.line("recovered");
   AtRest(world_).converge();
