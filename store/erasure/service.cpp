@@ -244,7 +244,8 @@ void ErasureService::Work::add_to(ErasureFigures& figures) const {
 }
 
 // A node that has only the row of a version may never hear that the version was dropped, because
-// the search for orphans follows blocks.
+// the search for orphans follows blocks. One that has blocks hears it hours later, and would hold
+// up a conversion until then. Without the rows a node needs more blocks, never fewer.
 Task<Status> ErasureService::forget_gone(PartitionId home, std::vector<BlockId> unused) {
   StripeRestorer& restorer = deps_.blocks.restorer();
   for (size_t at = 0; at < unused.size() && why_no_coding(home).empty(); at += kPreparedMax) {
@@ -286,7 +287,8 @@ Task<Status> ErasureService::visit(PartitionId home, bool works) {
       CO_TRY(const Work work,
              co_await deps_.kv.read([&] { return look_at(home, one.first, one.second); }));
       work.add_to(fresh);
-      if (!work.has_blocks && !one.second.named) unused.push_back({one.first, 0});
+      if (!one.second.named && (!work.has_blocks || work.plan.step != ErasurePlan::Step::kNothing))
+        unused.push_back({one.first, 0});
       if (!works) continue;
       CO_TRY_STATUS(co_await work_on(home, work));
     }

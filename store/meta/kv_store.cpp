@@ -265,7 +265,8 @@ Status KvStore::write_unlogged(WriteBatch batch) {
 
 Levels KvStore::levels() const {
   size_t tables = rows_.bytes();
-  return {{"metadata_journal_bytes", queue_.bytes(), options_.waiting_bytes_max},
+  const bool drains = committing_ || is_commit_due();  // deferred batches may wait indefinitely
+  return {{"metadata_journal_bytes", queue_.bytes(), options_.waiting_bytes_max, drains},
           {"metadata_tables_bytes", tables, options_.table_bytes_max + kReserveTableBytes, false}};
 }
 
