@@ -47,7 +47,7 @@ void number_columns(const Layout& before, Layout& layout) {
       columns.push_back(old < layout.copies ? old : kUnnumbered);
     }
     // Parity is the most expensive column, so the order rotates with the partition.
-    for (uint8_t step = 0; step < layout.copies; ++step) {
+    for (uint32_t step = 0; step < layout.copies; ++step) {
       const auto column =
           static_cast<uint8_t>(step < kNarrowColumns ? (p + step) % kNarrowColumns : step);
       if (std::ranges::count(columns, column) == 0)

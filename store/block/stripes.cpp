@@ -103,7 +103,8 @@ Result<Blob> encode_parity(const BlockId& id, std::map<BlockId, Blob> blocks) {
   const Blob result = blocks[*stripe.block(column)] = Blob::own(std::move(parity));
   // Copies are dropped for the sake of this block, so it is tried first.
   StripeInputs trial{stripe, {}};
-  for (uint8_t other = 1; other < stripe.width; ++other) trial.columns.push_back(other);
+  for (uint32_t other = 1; other < stripe.width; ++other)
+    trial.columns.push_back(static_cast<uint8_t>(other));
   trial.columns.push_back(column);
   TRY_STATUS(decode_data({id.version, stripe.first}, trial, blocks));
   return result;
