@@ -115,9 +115,15 @@ void MajorityLoss::run() {
     return world_.complain("a node that was given up does not step back");
   world_.loop.run(world_.look_at_everything());
 
+  const std::vector<SimNode*> survivors = world_.in_service();
   for (SimNode* node : lost) {
     node->crash(SimNode::Crash::kPower);
     node->wipe();
+    // The first of the listed peers creates a cluster unless one of the others has one.
+    std::vector<std::string>& peers = node->founding_peers;
+    if (const std::string name = fmt::format("n{}", survivors.front()->number);
+        !peers.empty() && std::ranges::count(peers, name) == 0)
+      peers.push_back(name);
     node->in_service = node->wanted = true;
     node->start();
   }
