@@ -19,6 +19,8 @@ namespace {
 
 // After a call's deadline, for blocks that are on their way then: they would have to come again.
 constexpr Duration kLastOnesWithin = std::chrono::seconds(5);
+constexpr Duration kFruitlessExtension = std::chrono::seconds(10);
+constexpr int kFruitlessMax = 12;
 constexpr size_t kCutAtOnce = 16;  // versions, of up to 2,500 stripes each
 constexpr Duration kQuickAnswerWithin = std::chrono::seconds(2);
 constexpr size_t kCheckedAtOnce = 64;  // consecutive blocks of a version
@@ -158,8 +160,13 @@ Task<Result<BlockRepair::Report>> BlockRepair::catch_up(PartitionId partition, T
   ++progress_.partitions;
   const bool resumed = places_.contains(partition);
   run.place = take_place(partition, run.epoch);
+  // Blocks that no replica can supply are asked for again until their page is done. Without more
+  // time, a page with many of them would never be.
+  run.deadline = run.deadline + kFruitlessExtension * run.place->fruitless;
   Status done = co_await run_through(run);
   --progress_.partitions;
+  run.place->fruitless =
+      run.report.blocks_fetched > 0 ? 0 : std::min(run.place->fruitless + 1, kFruitlessMax);
   if (done && resumed &&
       (run.place->began < since || run.place->losses != checks_.losses(partition)))
     co_return fail(ErrorCode::kTimeout, "the blocks must be checked again");

@@ -120,6 +120,7 @@ class BlockRepair {
     std::optional<NamedBlocks> names;
     BlockChecks::Losses losses;  // when the first call began
     bool lacking = false;        // a block of an object could not be had
+    int fruitless = 0;           // calls in a row that timed out without fetching a block
   };
   struct CatchUp {  // what one call of catch_up works on
     PartitionId partition;

@@ -180,6 +180,7 @@ Task<void> Operator::continue_outage(std::shared_ptr<const LayoutState> state) {
     outage_ends_.reset();
     node.in_service = true;
     if (node.off()) node.start();
+    co_await world_.loop.sleep(2s);  // until it is connected; self-healing is on meanwhile
   }
   const auto delay = outage_ends_ || !state->evicted.empty() ? kOutageDelay : 0s;
   if (delay == healing_delay_ && !is_healing_in_doubt_) co_return;
