@@ -19,6 +19,7 @@ namespace {
 constexpr Backoff kBootstrapRetry{std::chrono::milliseconds(100), std::chrono::seconds(5)};
 constexpr const char *kRootName = "admin", *kMinioDefaultKey = "minioadmin";
 constexpr const char* kRootPolicyName = "covey-admin";
+constexpr TimePoint kWithoutLimit{INT64_MAX};
 
 // A request on another node may change the root key, or hold its lock, while this node starts.
 bool lost_key_race(const Status& done) {
@@ -151,8 +152,9 @@ Task<Status> Bootstrapper::settle_rest() {
   co_return Status();
 }
 
-Task<void> Bootstrapper::retry_rest() {
+Task<void> Bootstrapper::retry_rest(TimePoint until) {
   for (uint32_t tries = 0;; ++tries) {
+    if (clock_.now() >= until) co_return scope_.spawn(retry_rest(kWithoutLimit));
     const bool go_on = co_await scope_.sleep(clock_, kBootstrapRetry.pause(tries));
     if (!go_on) co_return;
     const Status done = co_await settle_rest();
@@ -160,7 +162,7 @@ Task<void> Bootstrapper::retry_rest() {
   }
 }
 
-Task<Status> Bootstrapper::run() {
+Task<Status> Bootstrapper::run(bool is_new_store) {
   if (wanted_.joins) co_return Status();
   for (uint32_t tries = 0;; ++tries) {
     const Status done = co_await settle_key();
@@ -179,11 +181,13 @@ Task<Status> Bootstrapper::run() {
     log_warn(
         "the root key has a publicly known default secret; set MINIO_ROOT_USER and "
         "MINIO_ROOT_PASSWORD");
+  // A layout change can fail an attempt at once, and a new cluster begins with several.
+  const TimePoint until = is_new_store ? kWithoutLimit : soon();
   const Status done = co_await settle_rest();
   if (done || scope_.stop_requested()) co_return Status();
   if (done.is(ErrorCode::kInvalid)) co_return done;
   log_warn("cannot set up the root user's policy or buckets yet: {}", to_string(done.error()));
-  scope_.spawn(retry_rest());
+  co_await retry_rest(until);
   co_return Status();
 }
 

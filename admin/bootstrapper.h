@@ -25,9 +25,9 @@ class Bootstrapper {
         accounts_(accounts),
         buckets_(buckets) {}
 
-  // Completes when only the wanted root key works; a change of it waits for a majority. What else
-  // cannot be made at once is tried again in the background.
-  Task<Status> run();
+  // Completes when only the wanted root key works; a change of it waits for a majority. A new store
+  // also waits for its buckets. An existing one has data to serve, so it waits only a few seconds.
+  Task<Status> run(bool is_new_store);
   // Prints how to reach the store. `console_port` 0: there is no console.
   void greet(uint16_t console_port) const;
 
@@ -46,7 +46,7 @@ class Bootstrapper {
   Task<Status> set_root_key(Note before);
   Task<Status> settle_key();
   Task<Status> settle_rest();
-  Task<void> retry_rest();
+  Task<void> retry_rest(TimePoint until);  // and then in the background
   TimePoint soon() const { return clock_.after(std::chrono::seconds(3)); }
 
   const Bootstrap wanted_;

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "gossip/ring/arbiters.h"
+#include "gossip/ring/columns.h"
 #include "proto/protocol.h"
 #include "store/objects/model/storage_class.h"
 
@@ -36,7 +37,7 @@ api::ClassList ClassesApi::list() const {
   api::ClassList all{.paused = classes_.is_paused(),
                      .copies = core_.topology.layout()->current.copies};
   all.has_arbiter = block_copies(core_.topology.layout()->current) < all.copies;
-  all.code = core_.topology.layout()->current.tolerance == 2 ? "3+2" : "2+1";
+  all.code = code_of(core_.topology.layout()->current) == ErasureCode::kWide ? "3+2" : "2+1";
   for (const std::string_view name : kStorageClasses) {
     const StorageProfile profile = classes_.profile_of(name);
     all.classes.push_back({std::string(name), profile.coded, profile.slow});

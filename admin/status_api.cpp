@@ -104,7 +104,7 @@ Task<Result<api::ClusterStatus>> StatusApi::show() {
       .changing = layout->joint(),
       .object_copies = block_copies(current),
       .tolerate = current.tolerance,
-      .any_two_may_fail = health.healthy && health.tolerates_two,
+      .any_two_may_fail = health.tolerates_two,
       .could_tolerate_two =
           block_copies(current) == current.copies && bucket_copies(current.members) == kCopiesMax};
   if (sizes) status.contents = contents_of(*sizes, clock_.wall_now());

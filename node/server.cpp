@@ -378,7 +378,7 @@ Task<Status> Server::bootstrap_store() {
   }
   bootstrapper_.emplace(*bootstrap_, config_, clock_, scope_, storage_->accounts(),
                         storage_->objects().store().buckets());
-  co_return co_await bootstrapper_->run();
+  co_return co_await bootstrapper_->run(has_founded_);
 }
 
 Task<void> Server::serve_when_ready() {

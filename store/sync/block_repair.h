@@ -59,7 +59,8 @@ class BlockRepair {
   // this node lost a block, is finished and then repeated. Any number of partitions at a time; they
   // share one pace. Errors: kInvalid (this node is no replica), kUnavailable (no replica answered,
   // or one is silent and a block that the rows name is nowhere else), kStale (the layout changed
-  // meanwhile), kTimeout, kNoSpace, kCorrupt, kIo.
+  // meanwhile), kTimeout, kNoSpace, kCorrupt, kIo. After calls that timed out without fetching a
+  // block, it may exceed `deadline` by up to two minutes.
   Task<Result<Report>> catch_up(PartitionId partition, TimePoint deadline, TimePoint since = {});
   // Fetches only the blocks that the rows at `places` name, and removes the places that are done.
   // REQUIRES: checks().was_complete(); `places` outlives the task. Errors: as catch_up.

@@ -62,6 +62,24 @@ def test_a_new_store_is_redundant_from_its_first_request(tmp_path):
         assert not any(os.path.exists(f"/proc/{pid}") for pid in members)
 
 
+@pytest.mark.extended
+def test_a_new_store_opens_its_port_only_with_all_buckets(tmp_path):
+    names = [f"bucket-{n:03}" for n in range(200)]
+    with DiskSet(tmp_path, 3) as store:
+        store.launch(env=ROOT | {"COVEY_BUCKET": ",".join(names)})
+        first = wait_until("the root key is set", lambda: re.search(r"\[disk(\d)\] \[info\] granted", store.said()), pause=0.002)
+        others = [pid for k, pid in enumerate(store.members(), 1) if k != int(first[1])]
+        for pid in others:
+            os.kill(pid, signal.SIGSTOP)
+        try:
+            wait_until("an attempt has ended", lambda: re.search("cannot set up|serving S3", store.said()))
+        finally:
+            for pid in others:
+                os.kill(pid, signal.SIGCONT)
+        wait_until("the store is ready", store.is_ready, pause=0.002)
+        assert [bucket["Name"] for bucket in served(store.client().list_buckets)["Buckets"]] == names
+
+
 @pytest.mark.parametrize("trouble, message", [
     ("minio", "covey import"), ("two stores", "another Covey store"), ("nested", "overlap"), ("url", "on this machine"),
     ("seeds", "COVEY_SEEDS"), ("settings", "must keep their defaults")])

@@ -1,16 +1,14 @@
 """Coded objects and slow disks, as an operator meets them. COVEY_CODED_MIB says how much the long test codes."""
-import hashlib
 import json
 import os
-import random
 import time
-from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
 from load import Load
 from local import served, unwrapped, wait_until
 from process import OwnNode, set_lines
+from stored_objects import StoredObjects
 
 pytestmark = pytest.mark.extended
 
@@ -19,13 +17,11 @@ CODED_MIB = int(os.environ.get("COVEY_CODED_MIB", "400"))
 PATIENCE_S = 300 + CODED_MIB // 10
 
 
-class Coded:
+class Coded(StoredObjects):
     """A cluster whose class STANDARD_IA is coded, and the objects that stand in it."""
 
     def __init__(self, cluster):
-        self.cluster, self.digests, self.bytes = cluster, {}, 0
-        self.s3 = cluster.client(1, timeout=120)
-        wait_until("a bucket can be made", lambda: self.s3.create_bucket(Bucket="cold"))
+        super().__init__(cluster, "cold")
 
     def run(self, *args):
         done = self.cluster.covey(1, *args, timeout=PATIENCE_S)
@@ -35,17 +31,8 @@ class Coded:
     def put(self, key, size, **more):
         body = os.urandom(size)
         served(self.s3.put_object, Bucket="cold", Key=key, Body=body, **more)
-        self.digests[key] = hashlib.sha256(body).digest()
-        self.bytes += size
+        self.remember(key, body)
         return body
-
-    def reads_all(self, *through):
-        def read(key):
-            return hashlib.sha256(served(random.choice(clients).get_object, Bucket="cold", Key=key)["Body"].read()).digest()
-
-        clients = [self.cluster.client(k, timeout=120) for k in through]
-        with ThreadPoolExecutor(4) as pool:
-            assert dict(zip(self.digests, pool.map(read, self.digests), strict=True)) == self.digests
 
     def factor(self):
         """What the blocks of all running nodes take, by the size of the objects."""

@@ -1,5 +1,4 @@
 """A cluster of five nodes that is set to tolerate two failures."""
-import hashlib
 import io
 import itertools
 import json
@@ -7,7 +6,6 @@ import os
 import random
 import statistics
 import time
-from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 from boto3.s3.transfer import TransferConfig
@@ -16,6 +14,7 @@ from history import Clients
 from load import Load
 from local import NO_DISK_WARNING, served, unwrapped, wait_until
 from release import RELEASES, built
+from stored_objects import StoredObjects
 
 pytestmark = pytest.mark.extended
 
@@ -24,13 +23,11 @@ PATIENCE_S = 300
 AS_AWS_CLI = TransferConfig(multipart_threshold=8 * MIB, multipart_chunksize=8 * MIB, max_concurrency=2)
 
 
-class Stored:
+class Stored(StoredObjects):
     """The bucket "kept", and the objects that a test has put into it."""
 
     def __init__(self, cluster):
-        self.cluster, self.digests, self.bytes = cluster, {}, 0
-        self.s3 = cluster.client(1, timeout=120)
-        wait_until("a bucket can be made", lambda: self.s3.create_bucket(Bucket="kept"))
+        super().__init__(cluster, "kept")
 
     def run(self, *args, node=1):
         done = self.cluster.covey(node, *args, timeout=PATIENCE_S)
@@ -40,16 +37,7 @@ class Stored:
     def put(self, key, size, storage_class="STANDARD_IA"):
         body = random.randbytes(size)
         served(lambda: self.s3.upload_fileobj(io.BytesIO(body), "kept", key, {"StorageClass": storage_class}, Config=AS_AWS_CLI))
-        self.digests[key] = hashlib.sha256(body).digest()
-        self.bytes += size
-
-    def reads_all(self, nodes):
-        def read(key):
-            return hashlib.sha256(served(random.choice(clients).get_object, Bucket="kept", Key=key)["Body"].read()).digest()
-
-        clients = [self.cluster.client(k, timeout=120) for k in nodes]
-        with ThreadPoolExecutor(4) as pool:
-            assert dict(zip(self.digests, pool.map(read, self.digests), strict=True)) == self.digests
+        self.remember(key, body)
 
     def used(self):
         return sum(self.cluster.metrics(k)["block_used_bytes"] for k in self.cluster.nodes)
@@ -93,14 +81,14 @@ def test_two_failures_are_promised_only_after_the_conversion(stored):
     refused = cluster.covey(1, "node", "remove", "--yes", "node5")
     assert refused.returncode == 1 and "requires five data nodes" in refused.stderr
     cluster.kill(2, 4)
-    stored.reads_all([1, 3, 5])
+    stored.reads_all(1, 3, 5)
     cluster.start_together([2, 4])
 
     stored.run("layout", "apply", "--tolerate", "1", "--yes")
     wait_until("three replicas are left", lambda: cluster.status(1)["layout"]["copies"] == 3, PATIENCE_S)
     stored.wait_used(1.54 * stored.bytes)
     cluster.kill(3)
-    stored.reads_all([1, 2, 4, 5])
+    stored.reads_all(1, 2, 4, 5)
 
 
 @pytest.mark.long
@@ -114,7 +102,7 @@ def test_large_uploads_take_at_most_1_8_times_their_size(stored):
         wait_until("nothing is left to encode", lambda: stored.cluster.status(1)["coding"]["to_free_bytes"] == 0)
         print(f"{size / MIB:.2f} MiB take {(stored.used() - before) / size:.3f} times their size")
     stored.cluster.kill(1, 2)
-    stored.reads_all([3, 4, 5])
+    stored.reads_all(3, 4, 5)
 
 
 def test_a_cluster_file_sets_the_tolerance(stored, tmp_path):
@@ -140,7 +128,7 @@ def check_every_kind_of_request(stored, left, name):
     assert len(served(s3.list_objects_v2, Bucket="kept")["Contents"]) == len(stored.digests)
     key = json.loads(stored.cluster.covey(left[1], "key", "create", "--name", name, "--json").stdout)
     served(stored.cluster.client_of(key["access_key"], key["secret_key"], left[2]).list_buckets)
-    stored.reads_all(left)
+    stored.reads_all(*left)
 
 
 @pytest.mark.long
@@ -164,11 +152,11 @@ def test_any_two_of_five_may_die_or_be_wiped(stored):
         stored.wait_tolerates_two()
         cluster.wipe(2)
         cluster.wipe(5)
-        stored.reads_all([1, 3, 4])
+        stored.reads_all(1, 3, 4)
         cluster.start_together([2, 5])
         stored.wait_tolerates_two()
         cluster.kill(1, 3)  # two of the three that are left hold only what was restored
-        stored.reads_all([2, 4, 5])
+        stored.reads_all(2, 4, 5)
         cluster.start_together([1, 3])
     finally:
         clients.stop()
@@ -221,11 +209,11 @@ def test_coded_objects_of_the_last_release_are_converted_on_disks_that_are_mostl
     with Load(cluster, "load", writers=2, pause=0.5) as load:
         convert("2", lambda: cluster.status(3)["layout"]["any_two_may_fail"])
         cluster.kill(1, 4)
-        stored.reads_all([2, 3, 5])
+        stored.reads_all(2, 3, 5)
         cluster.start_together([1, 4])
         cluster.wait_healthy()
         convert("1", lambda: (layout := cluster.status(3)["layout"])["copies"] == 3 and not layout["changing"])
     load.check()
     assert not [failure for failure in load.failures if "507" in failure]
     cluster.kill(2)
-    stored.reads_all([1, 3, 4, 5])
+    stored.reads_all(1, 3, 4, 5)
