@@ -58,12 +58,13 @@ ErasurePlan plan_erasure(const ErasureFacts& facts) {
   plan.blocks = coded_blocks(facts.code, std::max(data_blocks, in_stripes));
   measure(facts, facts.rows.is_cut() ? facts.rows.blocks() : plan.blocks, plan);
   // What no object uses is on its way out, or a copy elsewhere has not been told of yet. It keeps
-  // its form, but not the other code, which may tolerate fewer failures.
+  // its form, but not the other code, which may tolerate fewer failures. It then becomes copies: a
+  // replica without a row would never confirm the new code.
   const bool may_stay = facts.column && !facts.wanted.named && facts.any_class_coded;
   const bool has_other_code = facts.rows[other_code(facts.code)].has_value();
   if (may_stay && !has_other_code) return plan;
   const bool wanted = facts.column && facts.wanted.named && facts.wanted.profile.coded;
-  if ((wanted || may_stay) && plan.blocks > 0) {
+  if (wanted && plan.blocks > 0) {
     if (!has_only_column(facts, plan.blocks)) plan.step = ErasurePlan::Step::kCode;
   } else if (in_stripes > 0) {
     plan.step = ErasurePlan::Step::kUndo, plan.blocks = in_stripes;

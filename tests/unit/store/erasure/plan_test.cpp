@@ -49,13 +49,14 @@ TEST_CASE("a coded version stays so until a user, or the layout, needs copies") 
   EXPECT(step_of({{true}}, [](ErasureFacts& facts) { facts.column = 1; }) == PlanStep::kCode);
 }
 
-TEST_CASE("a version is converted to the layout's code, even if no object is known to use it") {
+TEST_CASE("a version is converted to the layout's code, or to copies if it has no known user") {
   for (const std::vector<StorageProfile>& users : {std::vector<StorageProfile>{{true}}, {}}) {
     ErasureFacts facts = facts_of({0, 2, 4}, users);
     facts.rows[ErasureCode::kNarrow] = CodedRow{4, true};
     facts.code = ErasureCode::kWide;
     const ErasurePlan plan = plan_erasure(facts);
-    EXPECT((plan.step == PlanStep::kCode && plan.converts && plan.blocks == 5));
+    EXPECT(plan.step == (users.empty() ? PlanStep::kUndo : PlanStep::kCode));
+    EXPECT((plan.converts && plan.blocks == (users.empty() ? 4 : 5)));
     EXPECT((plan.data_bytes == 4'000'000 && plan.column_bytes == 2'000'000));
   }
 }
