@@ -18,9 +18,10 @@ constexpr size_t kAllowanceBytes = 2 * kMiB;  // each time the disk is full
 // The index rows of about 100 blocks, which is what a start may have to look for in the segments.
 constexpr size_t kDeferredBytesMax = 16 * kKiB;
 constexpr size_t kTriedBytes = 4 * kKiB;  // as a put's row
-// A fast disk that is busy still has a quick commit now and then.
+// A fast disk that is busy still has a quick commit now and then, so the verdict needs all of the
+// last 64 to be slow. A hard disk has quick ones too, depending on where its platter is, so the
+// verdict stands while half of them are.
 constexpr Duration kSlowCommit = std::chrono::milliseconds(4);
-constexpr uint64_t kSlowCommitsMin = 64;
 
 size_t reserve_table_bytes(WriteBatch::Share share) {
   if (share < WriteBatch::Share::kRepair) return 0;
@@ -203,8 +204,6 @@ BodyArrivals& body_arrivals_of(Kv& kv) { return static_cast<KvStore&>(kv).body_a
 
 RowTemplates& row_templates_of(Kv& kv) { return static_cast<KvStore&>(kv).row_templates(); }
 
-bool KvStore::flushes_slowly() const { return slow_commits_ >= kSlowCommitsMin; }
-
 bool flushes_slowly(Kv& kv) { return static_cast<KvStore&>(kv).flushes_slowly(); }
 
 Task<Status> KvStore::write(WriteBatch batch) {
@@ -320,7 +319,9 @@ Task<void> KvStore::commit_groups() {
       written =
           co_await journal_.append(std::move(group.record), group.first_sequence, group.batches);
     }
-    slow_commits_ = runtime_.clock.now() - began >= kSlowCommit ? slow_commits_ + 1 : 0;
+    (slow_commits_ <<= 1).set(0, runtime_.clock.now() - began >= kSlowCommit);
+    flushes_slowly_ =
+        flushes_slowly_ ? 2 * slow_commits_.count() >= slow_commits_.size() : slow_commits_.all();
     queue_.written(bytes);
     if (!written) {
       durability_.stop(written.error());

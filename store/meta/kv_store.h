@@ -7,6 +7,7 @@
 // cold_reads.h (rows that are not in memory), folded_reads.h (snapshots and checks), change_log.h.
 #pragma once
 
+#include <bitset>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -65,8 +66,8 @@ class KvStore : public Kv {
   ChangeLog& change_log() { return log_; }
   RowTemplates& row_templates() { return rows_.templates(); }
   BodyArrivals& body_arrivals() { return bodies_; }
-  // Whether each of the recent commits took as long as a hard disk needs.
-  bool flushes_slowly() const;
+  // Whether the recent commits took as long as a hard disk needs.
+  bool flushes_slowly() const { return flushes_slowly_; }
 
  private:
   Task<bool> run_loaded(std::function<void()> look_ups, TimePoint deadline) override {
@@ -98,8 +99,9 @@ class KvStore : public Kv {
   ColdReads cold_;
   FoldedReads folded_;
   GroupQueue queue_;
-  KvVersion awaited_ = 0;      // of the last batch that was not deferred
-  uint64_t slow_commits_ = 0;  // in a row
+  KvVersion awaited_ = 0;         // of the last batch that was not deferred
+  std::bitset<64> slow_commits_;  // of the last ones
+  bool flushes_slowly_ = false;
   size_t allowance_used_ = 0;  // bytes, see WriteBatch::use_allowance()
   bool committing_ = false, closing_ = false;
   bool damage_told_ = false;

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "store/meta/cold_reads.h"
+#include "store/meta/kv_store.h"
 #include "store/meta/lmdb_target.h"
 #include "tests/unit/store/meta/helpers.h"
 #include "tests/unit/store/meta/temp_dir.h"
@@ -294,4 +295,22 @@ TEST_CASE("few records of a new journal go to space that was never written") {
   t.stop();
   REQUIRE(t.start().has_value());
   EXPECT(value_of(*t.kv, "row199") == "v");
+}
+
+TEST_CASE(
+    "a single quick commit keeps a disk from counting as slow, but does not end the verdict") {
+  SimKv t(1);
+  REQUIRE(t.start().has_value());
+  const auto is_slow_after = [&t](int commits, Duration each) {
+    t.host.disk.faults.sync_latency = each;
+    for (int n = 0; n < commits; ++n)
+      REQUIRE(t.loop.run(t.kv->write(one_put("row", "v"))).has_value());
+    return flushes_slowly(*t.kv);
+  };
+  EXPECT(!is_slow_after(60, 8ms));
+  EXPECT(!is_slow_after(1, 0ms));
+  EXPECT(!is_slow_after(60, 8ms));
+  EXPECT(is_slow_after(4, 8ms));
+  EXPECT(is_slow_after(10, 0ms));
+  EXPECT(!is_slow_after(30, 0ms));
 }
