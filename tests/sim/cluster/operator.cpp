@@ -1,6 +1,7 @@
 #include "tests/sim/cluster/operator.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "gossip/ring/bucket_copies.h"
 
@@ -120,7 +121,16 @@ void Operator::drain() {
   size_t least = to_lose_ ? kCopiesToLose : 1;
   SimNode* node = any(true);
   if (!node || wanted() <= least) return;
-  if (node->number == world_.knobs.victim && world_.knobs.has(Fault::kRot)) return;
+  if (world_.knobs.has(Fault::kRot)) {
+    // A wanted node that has not joined yet is no third copy, and rot could keep it from joining.
+    const auto state = newest();
+    const auto stays = [&](const auto& one) {
+      return one.get() != node && one->wanted && state && state->current.find(one->id);
+    };
+    if (node->number == world_.knobs.victim ||
+        std::cmp_less(std::ranges::count_if(world_.nodes, stays), kCopiesToLose))
+      return;
+  }
   if (node->number == 0 && world_.knobs.nat) return;  // it may be the only relay
   world_.trace.line("n{} is to go", node->number);
   node->wanted = false;
