@@ -79,6 +79,9 @@ Task<Status> SegmentSampler::sample_segment(uint64_t segment, Sample& sample) {
     if (live_bytes(segment) == 0) co_return Status();
     if (!found && !found.is(ErrorCode::kIo)) co_return std::unexpected(std::move(found).error());
     if (!found && searches < kSampleSearchesMax) continue;
+    // The search ended at `end`, so it cannot have met the records that were appended meanwhile.
+    if (found && live_bytes(segment) <= files_.at(segment).end - end)
+      co_return fail(ErrorCode::kUnavailable, "the sampled blocks were deleted or moved meanwhile");
     if (found && (!is_counted || changes != files_.changes()))
       co_return fail(ErrorCode::kUnavailable, "segment files have changed and are being rescanned");
     sample.damage = found ? path + " is missing previously written records" : found.error().message;

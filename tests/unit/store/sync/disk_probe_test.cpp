@@ -99,6 +99,25 @@ TEST_CASE_FIXTURE(ProbedCluster, "garbage and a single failed read are no damage
   EXPECT(probe.findings() == 0);
 }
 
+TEST_CASE_FIXTURE(ProbedCluster, "a block that is replaced during a sample is no damage") {
+  for (uint32_t i = 1; i < kProbedBlocks; ++i)
+    REQUIRE(member.node.drop_now(block(static_cast<uint8_t>(i), 0)));
+  disk.faults.latency_min = disk.faults.latency_max = 4ms;
+  const auto sample_after = [](ProbedCluster& cluster, Duration delay) -> Task<void> {
+    co_await cluster.loop.sleep(delay);
+    (void)co_await cluster.probe.confirm(cluster.loop.now(), cluster.loop.after(kSampleWithin));
+  };
+  uint8_t live = 0;
+  for (uint8_t next = kProbedBlocks; next < kProbedBlocks + 40; live = next++) {
+    scope.spawn(sample_after(*this, 1ms * (next - kProbedBlocks)));
+    REQUIRE(put(0, block(next, 0)));
+    REQUIRE(member.node.drop_now(block(live, 0)));
+    loop.run_for(10s);
+  }
+  EXPECT(probe.findings() == 0);
+  EXPECT(confirm());
+}
+
 TEST_CASE_FIXTURE(ProbedCluster, "a disk that hangs confirms nothing") {
   disk.faults.stalls_until = loop.after(5min);
   EXPECT_FALSE(confirm());
