@@ -246,11 +246,13 @@ void ErasureService::Work::add_to(ErasureFigures& figures) const {
 // A node that has only the row of a version may never hear that the version was dropped, because
 // the search for orphans follows blocks. One that has blocks hears it hours later, and would hold
 // up a conversion until then. Without the rows a node needs more blocks, never fewer.
-Task<Status> ErasureService::forget_gone(PartitionId home, std::vector<BlockId> unused) {
+// Such versions are removed from `unused`, because nothing can be done with what is left of them.
+Task<Status> ErasureService::forget_gone(PartitionId home, std::map<VersionId, Work>& unused) {
   StripeRestorer& restorer = deps_.blocks.restorer();
-  for (size_t at = 0; at < unused.size() && why_no_coding(home).empty(); at += kPreparedMax) {
-    const std::vector<BlockId> some(unused.data() + at,
-                                    unused.data() + std::min(unused.size(), at + kPreparedMax));
+  for (auto next = unused.begin(); next != unused.end() && why_no_coding(home).empty();) {
+    std::vector<BlockId> some;
+    for (; next != unused.end() && some.size() < kPreparedMax; ++next)
+      some.push_back({next->first, 0});
     const TimePoint deadline = deps_.runtime.clock.after(kAwaitOthersMin);
     CO_TRY(std::vector<BlockId> gone, co_await restorer.lost_of(home, some, deadline));
     const std::vector<BlockId> given_back = co_await restorer.given_back_of(home, some, deadline);
@@ -259,6 +261,7 @@ Task<Status> ErasureService::forget_gone(PartitionId home, std::vector<BlockId> 
       WriteBatch batch;
       for (const ErasureCode code : kErasureCodes) Coverage::forget(batch, home, id.version, code);
       CO_TRY_STATUS(deps_.kv.write_unlogged(std::move(batch)));
+      unused.erase(id.version);
     }
   }
   co_return Status();
@@ -280,21 +283,23 @@ Task<Status> ErasureService::visit(PartitionId home, bool works) {
       CO_TRY_STATUS(co_await walk.run(deps_.scope));
     }
     size_t seen = 0;
-    std::vector<BlockId> unused;
+    std::map<VersionId, Work> unused;
     for (const auto& one : profiles) {
       if (++seen % kPreparedMax == 0) co_await deps_.runtime.loop.yield();
       if (has_changed() || deps_.scope.stop_requested()) co_return fail(ErrorCode::kCancelled);
       CO_TRY(const Work work,
              co_await deps_.kv.read([&] { return look_at(home, one.first, one.second); }));
-      work.add_to(fresh);
       if (!one.second.named && (!work.has_blocks || work.plan.step != ErasurePlan::Step::kNothing))
-        unused.push_back({one.first, 0});
+        unused.emplace(one.first, work);
+      else
+        work.add_to(fresh);
       if (!works) continue;
       CO_TRY_STATUS(co_await work_on(home, work));
     }
     if (!works) {
-      CO_TRY_STATUS(note(co_await forget_gone(home, std::move(unused))));
+      CO_TRY_STATUS(note(co_await forget_gone(home, unused)));
     }
+    for (const auto& one : unused) one.second.add_to(fresh);
   }
   if (works) co_return co_await cut_prepared(home);
   if (!can_have_columns(deps_.topology.layout()->current, home)) fresh.codable_bytes = 0;

@@ -10,6 +10,7 @@
 #pragma once
 
 #include <deque>
+#include <map>
 
 #include "base/async/jobs.h"
 #include "store/erasure/classes.h"
@@ -67,7 +68,7 @@ class ErasureService final : public PeerHandler {
   uint64_t allowed_lead() const;
   Task<Status> await_others(PartitionId home, std::vector<Coding> last);
   Task<Status> await_compaction();
-  Task<Status> forget_gone(PartitionId home, std::vector<BlockId> unused);
+  Task<Status> forget_gone(PartitionId home, std::map<VersionId, Work>& unused);
   Status note(Status done);
   Task<Status> forget_rows_of(PartitionId home);
   std::string why_no_coding(PartitionId home) const;
