@@ -20,7 +20,7 @@ namespace covey {
 
 // Only compaction may use the ballast: it frees more than it takes.
 enum class MovedBy { kCompaction, kOther };
-inline constexpr size_t kRecordsMovedAtOnce = 32;  // by compaction
+inline constexpr size_t kRecordsMovedAtOnce = 128;  // by compaction
 
 class SegmentWriter {
  public:
