@@ -1,9 +1,16 @@
 #include "base/core/crc64nvme.h"
 
 #include <array>
+#include <bit>
+#include <cstring>
 
-#ifdef __x86_64__
+#if defined(__x86_64__)
 #include <immintrin.h>
+#define COVEY_CARRYLESS_TARGET "pclmul,sse4.1"
+#elif defined(__aarch64__)
+#include <arm_neon.h>
+#include <sys/auxv.h>
+#define COVEY_CARRYLESS_TARGET "+crypto"
 #endif
 
 namespace covey {
@@ -30,11 +37,19 @@ constexpr Tables make_tables() {
 }
 constexpr Tables kTables = make_tables();
 
+template <class Value>
+Value load_unaligned(const unsigned char* at) {
+  static_assert(std::endian::native == std::endian::little);
+  Value value;
+  std::memcpy(&value, at, sizeof value);
+  return value;
+}
+
 // `state` is the register between two bytes, without the inversions at both ends.
 uint64_t step_by_table(uint64_t state, const unsigned char* at, size_t size) {
   const Tables& t = kTables;
   for (; size >= 8; size -= 8, at += 8) {
-    for (int i = 0; i < 8; ++i) state ^= static_cast<uint64_t>(at[i]) << (8 * i);
+    state ^= load_unaligned<uint64_t>(at);
     state = t[7][state & 255] ^ t[6][state >> 8 & 255] ^ t[5][state >> 16 & 255] ^
             t[4][state >> 24 & 255] ^ t[3][state >> 32 & 255] ^ t[2][state >> 40 & 255] ^
             t[1][state >> 48 & 255] ^ t[0][state >> 56];
@@ -43,7 +58,7 @@ uint64_t step_by_table(uint64_t state, const unsigned char* at, size_t size) {
   return state;
 }
 
-#ifdef __x86_64__
+#ifdef COVEY_CARRYLESS_TARGET
 
 // Folding (Gopal et al., "Fast CRC Computation for Generic Polynomials Using PCLMULQDQ", 2009).
 // Sixteen bytes are a polynomial L x^64 + H: L are the first eight, because the first byte has the
@@ -59,51 +74,52 @@ constexpr uint64_t power_of_x(size_t exponent) {
   for (; exponent > 0; --exponent) value = times_x(value);
   return value;
 }
-struct Move {
-  uint64_t low, high;
-};
-constexpr Move move_by(size_t bytes) {
-  return {power_of_x(8 * bytes + 64 - 1), power_of_x(8 * bytes - 1)};
+using CrcLane [[gnu::vector_size(kLaneBytes)]] = uint64_t;
+constexpr CrcLane move_by(size_t bytes) {
+  return CrcLane{power_of_x(8 * bytes + 64 - 1), power_of_x(8 * bytes - 1)};
 }
-constexpr Move kByStride = move_by(kStrideBytes), kByLane = move_by(kLaneBytes);
+constexpr CrcLane kByStride = move_by(kStrideBytes), kByLane = move_by(kLaneBytes);
 
-__attribute__((target("pclmul,sse4.1"))) inline __m128i fold(__m128i value, __m128i by,
-                                                             __m128i onto) {
-  __m128i low = _mm_clmulepi64_si128(value, by, 0x00);
-  __m128i high = _mm_clmulepi64_si128(value, by, 0x11);
-  return _mm_xor_si128(_mm_xor_si128(low, high), onto);
+// The sum of the carry-less products of the low halves and of the high halves.
+[[gnu::target(COVEY_CARRYLESS_TARGET)]] inline CrcLane fold(CrcLane value, CrcLane by) {
+#if defined(__x86_64__)
+  const auto a = reinterpret_cast<__m128i>(value), b = reinterpret_cast<__m128i>(by);
+  return reinterpret_cast<CrcLane>(_mm_clmulepi64_si128(a, b, 0x00) ^
+                                   _mm_clmulepi64_si128(a, b, 0x11));
+#else
+  return vreinterpretq_u64_p128(vmull_p64(value[0], by[0])) ^
+         vreinterpretq_u64_p128(
+             vmull_high_p64(vreinterpretq_p64_u64(value), vreinterpretq_p64_u64(by)));
+#endif
 }
 
 // REQUIRES: size >= kStrideBytes.
-__attribute__((target("pclmul,sse4.1"))) uint64_t step_by_folding(uint64_t state,
-                                                                  const unsigned char* at,
-                                                                  size_t size) {
-  auto load = [](const unsigned char* from) __attribute__((target("pclmul,sse4.1"))) {
-    return _mm_loadu_si128(reinterpret_cast<const __m128i*>(from));
-  };
-  __m128i lanes[kLanes];
-  for (size_t i = 0; i < kLanes; ++i) lanes[i] = load(at + i * kLaneBytes);
-  lanes[0] = _mm_xor_si128(lanes[0], _mm_set_epi64x(0, static_cast<int64_t>(state)));
+[[gnu::target(COVEY_CARRYLESS_TARGET)]] uint64_t step_by_folding(uint64_t state,
+                                                                 const unsigned char* at,
+                                                                 size_t size) {
+  CrcLane lanes[kLanes];
+  std::memcpy(lanes, at, sizeof lanes);
+  lanes[0] ^= CrcLane{state, 0};
   at += kStrideBytes, size -= kStrideBytes;
-  const __m128i by_stride =
-      _mm_set_epi64x(static_cast<int64_t>(kByStride.high), static_cast<int64_t>(kByStride.low));
   for (; size >= kStrideBytes; at += kStrideBytes, size -= kStrideBytes) {
     for (size_t i = 0; i < kLanes; ++i)
-      lanes[i] = fold(lanes[i], by_stride, load(at + i * kLaneBytes));
+      lanes[i] = fold(lanes[i], kByStride) ^ load_unaligned<CrcLane>(at + i * kLaneBytes);
   }
-  const __m128i by_lane =
-      _mm_set_epi64x(static_cast<int64_t>(kByLane.high), static_cast<int64_t>(kByLane.low));
-  __m128i all = lanes[0];
-  for (size_t i = 1; i < kLanes; ++i) all = fold(all, by_lane, lanes[i]);
+  CrcLane all = lanes[0];
+  for (size_t i = 1; i < kLanes; ++i) all = fold(all, kByLane) ^ lanes[i];
   for (; size >= kLaneBytes; at += kLaneBytes, size -= kLaneBytes)
-    all = fold(all, by_lane, load(at));
+    all = fold(all, kByLane) ^ load_unaligned<CrcLane>(at);
   unsigned char last[kLaneBytes];
-  _mm_storeu_si128(reinterpret_cast<__m128i*>(last), all);
+  std::memcpy(last, &all, sizeof last);
   return step_by_table(step_by_table(0, last, sizeof last), at, size);
 }
 
 bool can_fold() {
+#if defined(__x86_64__)
   static const bool can = __builtin_cpu_supports("pclmul") && __builtin_cpu_supports("sse4.1");
+#else
+  static const bool can = (getauxval(AT_HWCAP) & HWCAP_PMULL) != 0;
+#endif
   return can;
 }
 
@@ -116,7 +132,7 @@ uint64_t crc64nvme_by_table(std::string_view bytes, uint64_t seed) {
 }
 
 uint64_t crc64nvme(std::string_view bytes, uint64_t seed) {
-#ifdef __x86_64__
+#ifdef COVEY_CARRYLESS_TARGET
   if (bytes.size() >= kStrideBytes && can_fold())
     return ~step_by_folding(~seed, reinterpret_cast<const unsigned char*>(bytes.data()),
                             bytes.size());

@@ -13,20 +13,17 @@
 namespace covey {
 namespace {
 
-constexpr size_t kXChaChaNonceBytes = crypto_aead_xchacha20poly1305_ietf_NPUBBYTES;
-static_assert(crypto_aead_xchacha20poly1305_ietf_ABYTES == kCipherTagBytes);
-
-class GcmChunks : public ChunkCipher {
+class OpenSslChunks : public ChunkCipher {
  public:
-  GcmChunks(const DataKey& key, bool sealing) : context_(EVP_CIPHER_CTX_new()) {
-    // Fetched once: OpenSSL 3 would look it up for every body.
-    static EVP_CIPHER* const cipher = EVP_CIPHER_fetch(nullptr, "AES-256-GCM", nullptr);
+  // Callers fetch `cipher` once: OpenSSL 3 would look it up for every body.
+  OpenSslChunks(const EVP_CIPHER* cipher, const DataKey& key, bool sealing)
+      : context_(EVP_CIPHER_CTX_new()) {
     CHECK(context_ && cipher);
     CHECK(EVP_CipherInit_ex(context_, cipher, nullptr, key.data(), nullptr, sealing ? 1 : 0) == 1);
   }
-  ~GcmChunks() override { EVP_CIPHER_CTX_free(context_); }
-  GcmChunks(const GcmChunks&) = delete;
-  GcmChunks& operator=(const GcmChunks&) = delete;
+  ~OpenSslChunks() override { EVP_CIPHER_CTX_free(context_); }
+  OpenSslChunks(const OpenSslChunks&) = delete;
+  OpenSslChunks& operator=(const OpenSslChunks&) = delete;
 
   void seal(std::string_view plain, uint64_t chunk, unsigned char* to) override {
     update(plain, chunk, to);
@@ -47,7 +44,7 @@ class GcmChunks : public ChunkCipher {
 
  private:
   void update(std::string_view from, uint64_t chunk, unsigned char* to) {
-    auto nonce = nonce_of<kGcmNonceBytes>(chunk);
+    auto nonce = nonce_of(chunk);
     CHECK(EVP_CipherInit_ex(context_, nullptr, nullptr, nullptr, nonce.data(), -1) == 1);
     int written = 0;
     CHECK(EVP_CipherUpdate(context_, to, &written, unsigned_bytes(from),
@@ -58,27 +55,20 @@ class GcmChunks : public ChunkCipher {
   EVP_CIPHER_CTX* context_;
 };
 
-class XChaChaChunks : public ChunkCipher {
- public:
-  explicit XChaChaChunks(const DataKey& key) : key_(key) {}
-  void seal(std::string_view plain, uint64_t chunk, unsigned char* to) override {
-    auto nonce = nonce_of<kXChaChaNonceBytes>(chunk);
-    crypto_aead_xchacha20poly1305_ietf_encrypt(to, nullptr, unsigned_bytes(plain), plain.size(),
-                                               nullptr, 0, nullptr, nonce.data(), key_.data());
-  }
-  bool open(std::string_view sealed, uint64_t chunk, unsigned char* to) override {
-    auto nonce = nonce_of<kXChaChaNonceBytes>(chunk);
-    return crypto_aead_xchacha20poly1305_ietf_decrypt(to, nullptr, nullptr, unsigned_bytes(sealed),
-                                                      sealed.size(), nullptr, 0, nonce.data(),
-                                                      key_.data()) == 0;
-  }
-
- private:
-  const DataKey& key_;
-};
+// XChaCha20 is ChaCha20 under a subkey, which HChaCha20 derives from the first 16 bytes of the
+// nonce. Those are zero in every chunk. OpenSSL does the rest, because libsodium has no NEON code.
+std::unique_ptr<ChunkCipher> openssl_xchacha(const DataKey& key, bool sealing) {
+  static EVP_CIPHER* const cipher = EVP_CIPHER_fetch(nullptr, "ChaCha20-Poly1305", nullptr);
+  const std::array<unsigned char, crypto_core_hchacha20_INPUTBYTES> nonce_prefix{};
+  DataKey subkey;
+  crypto_core_hchacha20(subkey.data(), nonce_prefix.data(), key.data(), nullptr);
+  auto chunks = std::make_unique<OpenSslChunks>(cipher, subkey, sealing);
+  sodium_memzero(subkey.data(), subkey.size());
+  return chunks;
+}
 
 std::unique_ptr<ChunkCipher> chunks_of(CipherKind kind, const DataKey& key, bool sealing) {
-  if (kind != CipherKind::kAes256Gcm) return std::make_unique<XChaChaChunks>(key);
+  if (kind != CipherKind::kAes256Gcm) return openssl_xchacha(key, sealing);
   std::unique_ptr<ChunkCipher> wide = wide_gcm(key);
   return wide ? std::move(wide) : openssl_gcm(key, sealing);
 }
@@ -96,7 +86,8 @@ Blob blob_of(std::shared_ptr<unsigned char[]> buffer, size_t size) {
 }  // namespace
 
 std::unique_ptr<ChunkCipher> openssl_gcm(const DataKey& key, bool sealing) {
-  return std::make_unique<GcmChunks>(key, sealing);
+  static EVP_CIPHER* const cipher = EVP_CIPHER_fetch(nullptr, "AES-256-GCM", nullptr);
+  return std::make_unique<OpenSslChunks>(cipher, key, sealing);
 }
 
 std::optional<CipherKind> cipher_kind(uint32_t number) {

@@ -10,13 +10,10 @@
 
 namespace covey {
 
-inline constexpr size_t kGcmNonceBytes = 12;
-
 // The chunk's number, in the last eight bytes.
-template <size_t kBytes>
-std::array<unsigned char, kBytes> nonce_of(uint64_t chunk) {
-  std::array<unsigned char, kBytes> nonce{};
-  for (size_t i = 0; i < 8; ++i) nonce[kBytes - 1 - i] = static_cast<unsigned char>(chunk >> 8 * i);
+inline std::array<unsigned char, 12> nonce_of(uint64_t chunk) {
+  std::array<unsigned char, 12> nonce{};
+  for (size_t i = 0; i < 8; ++i) nonce.rbegin()[i] = static_cast<unsigned char>(chunk >> 8 * i);
   return nonce;
 }
 

@@ -38,15 +38,14 @@ class WideGcmChunks : public ChunkCipher {
 
   void seal(std::string_view plain, uint64_t chunk, unsigned char* to) override {
     aes_gcm_enc_256_vaes_avx512(&keys_, &context_, to, unsigned_bytes(plain), plain.size(),
-                                nonce_of<kGcmNonceBytes>(chunk).data(), nullptr, 0,
-                                to + plain.size(), kCipherTagBytes);
+                                nonce_of(chunk).data(), nullptr, 0, to + plain.size(),
+                                kCipherTagBytes);
   }
   bool open(std::string_view sealed, uint64_t chunk, unsigned char* to) override {
     const size_t size = sealed.size() - kCipherTagBytes;
     std::array<unsigned char, kCipherTagBytes> tag{};
     aes_gcm_dec_256_vaes_avx512(&keys_, &context_, to, unsigned_bytes(sealed), size,
-                                nonce_of<kGcmNonceBytes>(chunk).data(), nullptr, 0, tag.data(),
-                                tag.size());
+                                nonce_of(chunk).data(), nullptr, 0, tag.data(), tag.size());
     return crypto_verify_16(tag.data(), unsigned_bytes(sealed) + size) == 0;
   }
 

@@ -1,8 +1,10 @@
 // Loaded into each process that qemu-aarch64-static runs. With PLAIN_CPU set, the processor says that it has no AES, SHA, CRC or atomic
 // instructions, as some arm64 boxes (Raspberry Pi 3 and 4 have no AES). Libraries then take the code that works everywhere.
+// PLAIN_CPU=pi4 keeps the CRC instructions, as the Raspberry Pi 4 does.
 #define _GNU_SOURCE
 #include <dlfcn.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/auxv.h>
 #include <sys/mman.h>
 #include <sys/syscall.h>
@@ -10,8 +12,9 @@
 
 unsigned long getauxval(unsigned long what) {
   unsigned long (*real)(unsigned long) = (unsigned long (*)(unsigned long))dlsym(RTLD_NEXT, "getauxval");
-  if (!getenv("PLAIN_CPU")) return real(what);
-  if (what == AT_HWCAP) return HWCAP_FP | HWCAP_ASIMD;
+  const char* plain = getenv("PLAIN_CPU");
+  if (!plain) return real(what);
+  if (what == AT_HWCAP) return HWCAP_FP | HWCAP_ASIMD | (strcmp(plain, "pi4") ? 0 : HWCAP_CRC32 | HWCAP_CPUID);
   return what == AT_HWCAP2 ? 0 : real(what);
 }
 

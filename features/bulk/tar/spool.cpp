@@ -6,23 +6,18 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <bit>
 #include <cerrno>
 #include <cstring>
-#include <vector>
 
 #include "base/core/check.h"
 
 namespace covey {
 namespace {
 
-constexpr size_t kSpoolTagBytes = crypto_aead_chacha20poly1305_ABYTES;
+constexpr uint64_t kSealedPieceBytes = sealed_bytes(kSpoolPieceBytes);
+constexpr uint64_t kChunksPerPiece = (kSealedPieceBytes - kSpoolPieceBytes) / kCipherTagBytes;
 // The spool shares a disk with the metadata, whose writes must not fail because of it.
 constexpr uint64_t kSpoolLeavesFree = kGiB, kSmallSpoolBytes = 2 * kMiB;
-
-auto spool_nonce(uint64_t offset) {
-  return std::bit_cast<std::array<unsigned char, crypto_aead_chacha20poly1305_NPUBBYTES>>(offset);
-}
 
 std::unexpected<Error> spool_error(int number) {
   return fail(number == ENOSPC || number == EDQUOT ? ErrorCode::kNoSpace : ErrorCode::kIo,
@@ -40,7 +35,7 @@ Status ArchiveSpool::open(const std::string& folder, uint64_t expected_bytes) {
   std::string path = folder + "/archive-XXXXXX";
   fd_ = ::mkostemp(path.data(), O_CLOEXEC);
   if (fd_ < 0 || ::unlink(path.c_str()) != 0) return spool_error(errno);
-  crypto_aead_chacha20poly1305_keygen(key_.data());
+  randombytes_buf(key_.data(), key_.size());
   return check_space(expected_bytes);
 }
 
@@ -55,12 +50,10 @@ Status ArchiveSpool::check_space(uint64_t more_bytes) const {
 Status ArchiveSpool::append(std::string_view piece) {
   CHECK(size_ % kSpoolPieceBytes == 0 && piece.size() <= kSpoolPieceBytes);
   TRY_STATUS(check_space(piece.size()));
-  std::vector<unsigned char> sealed(piece.size() + kSpoolTagBytes);
-  crypto_aead_chacha20poly1305_encrypt(
-      sealed.data(), nullptr, reinterpret_cast<const unsigned char*>(piece.data()), piece.size(),
-      nullptr, 0, nullptr, spool_nonce(size_).data(), key_.data());
+  const Blob sealed =
+      BodyCipher(fastest_cipher(), key_).seal(piece, size_ / kSpoolPieceBytes * kChunksPerPiece);
   for (size_t done = 0; done < sealed.size();) {
-    const ssize_t written = ::write(fd_, sealed.data() + done, sealed.size() - done);
+    const ssize_t written = ::write(fd_, sealed.view().data() + done, sealed.size() - done);
     if (written < 0) return spool_error(errno);
     done += static_cast<size_t>(written);
   }
@@ -69,19 +62,20 @@ Status ArchiveSpool::append(std::string_view piece) {
 }
 
 ByteStream ArchiveSpool::read() const {
-  return [this, offset = uint64_t{0},
-          buffer = std::vector<unsigned char>()]() mutable -> Result<std::string_view> {
+  return [this, offset = uint64_t{0}, sealed = std::string(),
+          plain = Blob()]() mutable -> Result<std::string_view> {
     const size_t bytes = std::min<uint64_t>(kSpoolPieceBytes, size_ - offset);
     if (bytes == 0) return std::string_view();
-    buffer.resize(bytes + kSpoolTagBytes);
-    const auto position = static_cast<off_t>(offset + offset / kSpoolPieceBytes * kSpoolTagBytes);
-    if (::pread(fd_, buffer.data(), buffer.size(), position) < 0) return spool_error(errno);
-    if (crypto_aead_chacha20poly1305_decrypt(buffer.data(), nullptr, nullptr, buffer.data(),
-                                             buffer.size(), nullptr, 0, spool_nonce(offset).data(),
-                                             key_.data()) != 0)
-      return fail(ErrorCode::kIo, "checksum mismatch in a temporary file in meta_dir");
+    const uint64_t piece = offset / kSpoolPieceBytes;
+    sealed.resize(sealed_bytes(bytes));
+    if (::pread(fd_, sealed.data(), sealed.size(), static_cast<off_t>(piece * kSealedPieceBytes)) <
+        0)
+      return spool_error(errno);
+    Result<Blob> opened = BodyCipher(fastest_cipher(), key_).open(sealed, piece * kChunksPerPiece);
+    if (!opened) return fail(ErrorCode::kIo, "checksum mismatch in a temporary file in meta_dir");
+    plain = std::move(*opened);
     offset += bytes;
-    return std::string_view(reinterpret_cast<const char*>(buffer.data()), bytes);
+    return plain.view();
   };
 }
 

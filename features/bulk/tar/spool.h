@@ -2,12 +2,12 @@
 // so that no object reaches a disk in plain text. Blocking; one thread at a time.
 #pragma once
 
-#include <array>
 #include <string>
 
 #include "base/async/loop.h"
 #include "base/core/limits.h"
 #include "features/bulk/tar/byte_stream.h"
+#include "store/crypt/body_cipher.h"
 
 namespace covey {
 
@@ -36,7 +36,7 @@ class ArchiveSpool {
   Pool& pool_;
   int fd_ = -1;
   uint64_t size_ = 0;
-  std::array<unsigned char, 32> key_{};
+  DataKey key_{};
 };
 
 }  // namespace covey

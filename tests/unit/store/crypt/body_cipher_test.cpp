@@ -2,9 +2,11 @@
 
 #include <sodium.h>
 
+#include <numeric>
 #include <random>
 
 #include "store/crypt/chunk_cipher.h"
+#include "store/crypt/unsigned_bytes.h"
 #include "tests/unit/test.h"
 
 using namespace covey;
@@ -119,5 +121,25 @@ TEST_CASE(
     EXPECT(cipher.open(theirs, chunk).value_or(Blob()).view() == plain_sample(size));
     theirs.back() ^= 1;
     EXPECT(cipher.open(theirs, chunk).is(ErrorCode::kCorrupt));
+  }
+}
+
+TEST_CASE("XChaCha20-Poly1305 yields the bytes of libsodium, with which 1.1.0 encrypted") {
+  REQUIRE(sodium_init() >= 0);
+  DataKey key;
+  std::iota(key.begin(), key.end(), 1);
+  const BodyCipher cipher(CipherKind::kXChaCha20Poly1305, key);
+  for (const size_t size : {1, 15, 16, 17, 63, 64, 65, 191, 192, 255, 256, 511, 512, 513, 65520}) {
+    CAPTURE(size);
+    const uint64_t chunk = 0x0102030405060708ULL * size;
+    std::array<unsigned char, crypto_aead_xchacha20poly1305_ietf_NPUBBYTES> nonce{};
+    for (size_t i = 0; i < 8; ++i) nonce[23 - i] = static_cast<unsigned char>(chunk >> 8 * i);
+    const std::string plain = plain_sample(size);
+    std::string reference(sealed_bytes(size), '\0');
+    crypto_aead_xchacha20poly1305_ietf_encrypt(reinterpret_cast<unsigned char*>(reference.data()),
+                                               nullptr, unsigned_bytes(plain), size, nullptr, 0,
+                                               nullptr, nonce.data(), key.data());
+    EXPECT(cipher.seal(plain, chunk).view() == reference);
+    EXPECT(cipher.open(reference, chunk).value_or(Blob()).view() == plain);
   }
 }
