@@ -17,7 +17,7 @@ ReplyTask ArchiveService::extract(Call& call, Pool& pool) {
   CO_TRY(const EntryRules rules, co_await EntryRules::of(call));
   CO_TRY(const auto body, open_body(call.http, call.who, {}, call.gateway.hashing()));
   CO_TRY(const MemoryLease receiving, co_await take_turn(receiving_));
-  ArchiveSpool spool(pool);
+  ArchiveSpool spool(pool, rng_);
   Extraction extraction(call, rules, spool, pool);
   CO_TRY_STATUS(co_await receive(*body, spool, extraction, pool));
   CO_TRY(const BodyDigests digests, co_await body->finish());

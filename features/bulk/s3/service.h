@@ -17,6 +17,7 @@ class ArchiveService {
   // `spool_folder` holds the archives while they are received and extracted.
   ArchiveService(Runtime runtime, std::string spool_folder)
       : clock_(runtime.clock),
+        rng_(runtime.rng),
         spool_folder_(std::move(spool_folder)),
         receiving_(runtime.loop, clock_, kArchivesReceivedAtOnce),
         reading_(runtime.loop, clock_, kArchivesReadAtOnce) {}
@@ -29,6 +30,7 @@ class ArchiveService {
   Task<Status> receive(BodySource& body, ArchiveSpool& spool, Extraction& extraction, Pool& pool);
 
   Clock& clock_;
+  Rng& rng_;
   const std::string spool_folder_;
   MemoryShare receiving_, reading_;  // counted in archives, whose memory is fixed
 };

@@ -6,6 +6,8 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <array>
+#include <bit>
 #include <cerrno>
 #include <cstring>
 
@@ -26,6 +28,10 @@ std::unexpected<Error> spool_error(int number) {
 
 }  // namespace
 
+ArchiveSpool::ArchiveSpool(Pool& pool, Rng& rng)
+    : pool_(pool),
+      key_(std::bit_cast<DataKey>(std::array{rng.next(), rng.next(), rng.next(), rng.next()})) {}
+
 ArchiveSpool::~ArchiveSpool() {
   if (fd_ >= 0) pool_.submit([fd = fd_] { ::close(fd); }, [] {});
   sodium_memzero(key_.data(), key_.size());
@@ -35,7 +41,6 @@ Status ArchiveSpool::open(const std::string& folder, uint64_t expected_bytes) {
   std::string path = folder + "/archive-XXXXXX";
   fd_ = ::mkostemp(path.data(), O_CLOEXEC);
   if (fd_ < 0 || ::unlink(path.c_str()) != 0) return spool_error(errno);
-  randombytes_buf(key_.data(), key_.size());
   return check_space(expected_bytes);
 }
 

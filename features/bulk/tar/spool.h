@@ -5,6 +5,7 @@
 #include <string>
 
 #include "base/async/loop.h"
+#include "base/async/rng.h"
 #include "base/core/limits.h"
 #include "features/bulk/tar/byte_stream.h"
 #include "store/crypt/body_cipher.h"
@@ -16,7 +17,7 @@ inline constexpr size_t kSpoolPieceBytes = 128 * kKiB;
 class ArchiveSpool {
  public:
   // Closing a large file blocks, so the destructor submits that to `pool`, from the loop thread.
-  explicit ArchiveSpool(Pool& pool) : pool_(pool) {}
+  ArchiveSpool(Pool& pool, Rng& rng);
   ArchiveSpool(const ArchiveSpool&) = delete;
   ArchiveSpool& operator=(const ArchiveSpool&) = delete;
   ~ArchiveSpool();
@@ -36,7 +37,7 @@ class ArchiveSpool {
   Pool& pool_;
   int fd_ = -1;
   uint64_t size_ = 0;
-  DataKey key_{};
+  DataKey key_;
 };
 
 }  // namespace covey
