@@ -112,9 +112,8 @@ Task<Status> Compaction::compact(uint64_t segment) {
   const size_t dir = files_.at(segment).dir;
   const uint64_t changes = files_.changes();
   CO_TRY_STATUS(co_await walk(segment, Purpose::kCompact));
-  // A damaged head hides its record from the walk.
   if (files_.changes() == changes && files_.at(segment).dead < files_.at(segment).used) {
-    CO_TRY_STATUS(co_await damaged_.set_all_aside(segment));
+    CO_TRY_STATUS(co_await move_hidden(segment));
   }
   // The copies that the walk has relied on may be among them.
   if (files_.changes() != changes)
@@ -144,6 +143,20 @@ Task<Status> Compaction::walk(uint64_t segment, Purpose purpose) {
     CO_TRY(const auto place, index_.find({record->head.home, record->head.id}));
     if (place == record->place) batch.push_back(*record);
   }
+}
+
+// A damaged head hides its record from the walk, and a misplaced one hides the intact records that
+// it appears to cover. Reading each through the index sets aside only those that are damaged.
+Task<Status> Compaction::move_hidden(uint64_t segment) {
+  CO_TRY(const std::vector<BlockKey> keys, co_await damaged_.blocks_in(segment));
+  for (const BlockKey& key : keys) {
+    Result<SegmentReader::Record> read = co_await reader_.read_record(key);
+    CO_TRY(const std::optional<BlockPlace> place, co_await read_place(index_, key));
+    if (!place || place->segment != segment) continue;
+    CO_TRY(SegmentReader::Record live, std::move(read));
+    CO_TRY_STATUS(co_await move({key, *place}, std::move(live), Purpose::kCompact));
+  }
+  co_return Status();
 }
 
 // Finds the blocks that a read error has affected, so that they are repaired before the next scrub.

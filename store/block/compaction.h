@@ -54,6 +54,7 @@ class Compaction {
   Task<Status> rescue(File& file, RecordWalk::Record record);
   // Empties `records`.
   Task<Status> move_all(std::vector<RecordWalk::Record>& records, Purpose purpose);
+  Task<Status> move_hidden(uint64_t segment);
   Task<Status> move(PlacedBlock block, SegmentReader::Record live, Purpose purpose);
   Task<Status> remove_segment(uint64_t segment);
 

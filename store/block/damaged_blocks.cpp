@@ -83,30 +83,6 @@ Task<Result<std::vector<BlockKey>>> DamagedBlocks::blocks_in(uint64_t segment) {
   co_return keys;
 }
 
-Task<Status> DamagedBlocks::set_all_aside(uint64_t segment) {
-  CO_TRY(const std::vector<BlockKey> keys, co_await blocks_in(segment));
-  uint64_t lost = 0;
-  for (const BlockKey& key : keys) {
-    auto find = [&] {
-      (void)kv_.get(block_row_key(TableId::kBlockRepairs, key));  // as in report_all()
-      return index_.find(key);
-    };
-    CO_TRY(const std::optional<BlockPlace> place, co_await kv_.read(find));
-    if (!place || place->segment != segment) continue;
-    CO_TRY_STATUS(index_.lose(key, *place));
-    report(key);  // in the same turn, so that no checkpoint calls the partition complete
-    ++lost;
-    co_await runtime_.loop.yield();
-  }
-  quarantined_ += lost;
-  if (lost > 0)
-    log_error(
-        "found {} with a corrupt header in {}; the affected blocks will be fetched from other "
-        "nodes",
-        human_count(lost, "record"), SegmentFiles::name(segment));
-  co_return Status();
-}
-
 Task<Result<uint64_t>> DamagedBlocks::report_missing() {
   uint64_t missing = 0;
   for (bool more = true; more;) {

@@ -25,8 +25,6 @@ class DamagedBlocks {
   Status set_aside(const BlockKey& key, const BlockPlace& place, const Error& error);
   // The blocks that the index finds in the segment. Scans the whole index. Errors: kCorrupt, kIo.
   Task<Result<std::vector<BlockKey>>> blocks_in(uint64_t segment);
-  // Sets aside all that the index still finds in the segment. Errors: kCorrupt, kIo, kNoSpace.
-  Task<Status> set_all_aside(uint64_t segment);
   // Recounts the index, and reports the blocks whose files are missing or too short. Returns how
   // many there are. REQUIRES: one call at a time.
   Task<Result<uint64_t>> report_missing();

@@ -420,3 +420,32 @@ TEST_CASE("segments: a failed sync is fatal, once, and nothing is acknowledged a
   EXPECT(node.get_now(block(1, 0), 0, 5000));
   node.stop();
 }
+
+TEST_CASE("segments: compaction keeps the intact records that a misplaced head appears to cover") {
+  SimLoop loop;
+  SimRng seed(7);
+  BlockNode node(loop, seed, "a");
+  REQUIRE(node.start());
+  const BlockId large = block(1, 0), overwritten = block(2, 0), covered = block(3, 0);
+  REQUIRE(node.put_now(large, 600'000));
+  REQUIRE(node.put_now(overwritten, 5000));
+  REQUIRE(node.put_now(covered, 5000));
+  REQUIRE(node.put_now(block(4, 0), 600'000));  // closes the segment
+  const auto place_of = [&](const BlockId& id) {
+    return node.store->index().find(BlockNode::at(id)).value().value();
+  };
+  const BlockPlace from = place_of(large), to = place_of(overwritten);
+  REQUIRE(place_of(covered).segment == from.segment);
+  const std::string path = "/data/segments/" + SegmentFiles::name(from.segment);
+  const auto file = loop.run(node.host.disk.open(path, Disk::Open::kReadWrite)).value();
+  REQUIRE(loop.run(file->write(
+      to.start, {Blob::own(node.host.disk.content(path, from.start, from.head_bytes))})));
+  REQUIRE(node.drop_now(large));
+  while (loop.run(node.store->compact_one()).value()) {
+  }
+  EXPECT(!node.host.disk.exists(path));
+  EXPECT(node.store->damaged().quarantined() == 1);
+  EXPECT(node.get_now(covered, 0, 5000).value_or(Blob()).view() ==
+         BlockNode::payload(covered, 5000));
+  node.stop();
+}
