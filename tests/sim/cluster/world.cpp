@@ -397,7 +397,8 @@ bool World::heal() {
     return false;
   }
   trace.line("healed");
-  if (knobs.has(Fault::kUpgrade) && !loop.run_until([this] { return risen(); }, kHealWithin)) {
+  if (knobs.has(Fault::kUpgrade) &&
+      !loop.run_until([&] { return healthy() && risen(); }, kHealWithin)) {
     complain("every node runs the new release, and the cluster does not go on to its level");
     return false;
   }
