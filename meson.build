@@ -93,6 +93,7 @@ needs = {
   'gossip': [dependency('libxxhash')],
   'disks': [proto_dep, dependency('lmdb')],
   'model': [crypto_dep, ipsec_dep],
+  'objects': [dependency('libzstd')],
   'gateway': [llhttp_dep, dependency('openssl', static: false), dependency('expat')],
   'cluster': [grpc_dep, dependency('zlib')],
   # The shared library of hiredis has another name in each release of Debian.
@@ -100,7 +101,7 @@ needs = {
   'import': [dependency('libargon2')],  # libsodium's Argon2 has one lane, and MinIO uses four
   'admin': [declare_dependency(sources: admin_api[0])],
   # The shared libarchive would load libxml2 and ICU, which its tar reader does not need.
-  'bulk': [cpp.find_library('archive', static: true), dependency('libzstd'), dependency('liblz4'), cpp.find_library('bz2')],
+  'bulk': [cpp.find_library('archive', static: true), dependency('liblz4'), cpp.find_library('bz2')],
   'node': [jemalloc_dep],
 }
 generated = {'settings': [version_source], 'admin': [console_files, admin_api[1]], 'cli': [commit_source]}

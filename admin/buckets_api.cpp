@@ -33,7 +33,8 @@ api::Bucket describe_bucket(const BucketState& bucket, const Users& users) {
                     .storage_class = bucket.storage_class,
                     .keeps_versions = bucket.versioning == Versioning::kEnabled,
                     .locks_new_objects = bucket.lock.mode != Retention::kNone,
-                    .stale_reads = bucket.stale_reads};
+                    .stale_reads = bucket.stale_reads,
+                    .compression = bucket.compresses};
   for (const auto& [user, grant] : bucket.grants)
     shown.grants.push_back(
         {user, users.display_name(user).value_or(""), grant.read, grant.write, grant.owner});
@@ -54,6 +55,7 @@ BucketsApi::BucketsApi(AdminRegistry& admin, const AdminCore& core, SizeBook& si
   admin.on(api::kSetBucketQuota, &BucketsApi::set_quota, this);
   admin.on(api::kSetBucketClass, &BucketsApi::set_class, this);
   admin.on(api::kSetStaleReads, &BucketsApi::set_stale_reads, this);
+  admin.on(api::kSetBucketCompression, &BucketsApi::set_compression, this);
   admin.on(api::kListConflicts, &BucketsApi::conflicts, this);
   admin.metrics.emplace_back([this](MetricText& out) {
     if (const SizesRef known = sizes_.latest()) tell_sizes(out, *known);
@@ -175,6 +177,15 @@ Task<Result<api::Bucket>> BucketsApi::set_stale_reads(api::StaleReads request) {
   if (request.on) kept = "1";
   auto bucket = co_await core_.buckets.set(name, kStaleReadsSetting, kept, core_.soon());
   co_return shown(name, std::move(bucket));
+}
+
+Task<Result<api::Bucket>> BucketsApi::set_compression(api::BucketCompression request) {
+  const std::string& name = request.bucket;
+  CO_TRY_STATUS(check_level(core_.topology, kCompressionLevel, "compression"));
+  const std::string state = request.on ? "on" : "off";
+  auto changed = co_await core_.buckets.set(name, kCompressionSetting, state, core_.soon());
+  CO_TRY(const BucketRef bucket, about_bucket(name, std::move(changed)));
+  co_return co_await in_detail(bucket);
 }
 
 Task<Result<std::vector<api::Conflict>>> BucketsApi::conflicts(api::ByBucket request) {

@@ -22,6 +22,7 @@ class BucketsApi {
   Task<Result<api::Bucket>> set_quota(api::BucketQuota request);
   Task<Result<api::Bucket>> set_class(api::BucketClass request);
   Task<Result<api::Bucket>> set_stale_reads(api::StaleReads request);
+  Task<Result<api::Bucket>> set_compression(api::BucketCompression request);
   Task<Result<std::vector<api::Conflict>>> conflicts(api::ByBucket request);
 
   Task<Result<BucketRef>> find(std::string name);

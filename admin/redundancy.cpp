@@ -43,6 +43,7 @@ std::optional<api::Contents> contents_of(const Sizes& sizes, WallTime now) {
     const Usage usage = sizes.of(bucket->id);
     contents.objects += at_least_zero(usage.objects);
     contents.bytes += at_least_zero(usage.bytes);
+    contents.compressed_bytes += at_least_zero(usage.compressed_bytes());
     contents.exact = contents.exact && sizes.exact(*bucket);
     contents.partial = contents.partial || shards_in(*bucket, sizes.silent) > 0;
   }

@@ -15,6 +15,7 @@ api::Quota describe_quota(const Quota& quota) {
 
 api::Usage usage_of(const Quota& quota, const Usage& held, bool exact, int64_t age_ms) {
   api::Usage usage{held.objects, held.bytes, held.uploads, exact, std::max<int64_t>(0, age_ms)};
+  usage.compressed_bytes = held.compressed_bytes();
   if (quota) usage.quota_used_percent = percent_used(quota, held);
   return usage;
 }
@@ -96,6 +97,9 @@ void tell_sizes(MetricText& out, const Sizes& sizes) {
   out.add("covey_objects", "Number of objects in the cluster.", all.objects);
   out.add("covey_objects_size_bytes", "Total size of all objects, excluding redundant copies.",
           all.bytes);
+  out.add("covey_objects_compressed_bytes",
+          "Total size of all objects after compression, excluding redundant copies.",
+          all.compressed_bytes());
   out.add("covey_sizes_timestamp_seconds", "Time at which the bucket sizes were last collected.",
           static_cast<double>(sizes.at.ms) / 1000);
   out.add("covey_sizes_partitions_missing", "Partitions whose usage statistics may be incomplete.",
@@ -104,6 +108,9 @@ void tell_sizes(MetricText& out, const Sizes& sizes) {
          [&](const BucketState& b) -> Value { return sizes.of(b.id).objects; });
   series("covey_bucket_size_bytes", "Size of the objects in each of the largest buckets.",
          [&](const BucketState& b) -> Value { return sizes.of(b.id).bytes; });
+  series("covey_bucket_compressed_bytes",
+         "Size of the objects in each of the largest buckets after compression.",
+         [&](const BucketState& b) -> Value { return sizes.of(b.id).compressed_bytes(); });
   series("covey_bucket_unfinished_uploads",
          "Incomplete multipart uploads in each of the largest buckets.",
          [&](const BucketState& b) -> Value { return sizes.of(b.id).uploads; });

@@ -48,6 +48,10 @@ Exit run_stale_reads(const Cli& cli, const std::string& bucket, const std::strin
   return cli.show(api::kSetStaleReads, {bucket, state == "on"}, print_bucket);
 }
 
+Exit run_compression(const Cli& cli, const std::string& bucket, const std::string& state) {
+  return cli.show(api::kSetBucketCompression, {bucket, state == "on"}, print_bucket);
+}
+
 }  // namespace
 
 void print_bucket(const api::Bucket& bucket) {
@@ -60,6 +64,7 @@ void print_bucket(const api::Bucket& bucket) {
   if (!bucket.versions.empty()) fmt::print("  {}\n", bucket.versions);
   if (!bucket.storage_class.empty())
     fmt::print("  default storage class: {}\n", bucket.storage_class);
+  fmt::print("  compression of new objects: {}\n", bucket.compression ? "on" : "off");
   if (bucket.stale_reads)
     fmt::print(
         "  stale reads are enabled: a disconnected site serves its local copy, which may be out of "
@@ -124,6 +129,12 @@ void add_bucket_commands(Command root) {
       named.bucket, run_stale_reads, named.bucket, state)
       .example("covey bucket stale-reads registry on")
       .option("state", state, "`on` or `off`; stale responses carry the x-covey-stale header")
+      .required()
+      .one_of({"on", "off"});
+  add("compression", "set whether new objects of a bucket are compressed", named.bucket,
+      run_compression, named.bucket, state)
+      .example("covey bucket compression logs on")
+      .option("state", state, "`on` or `off`; existing objects stay as they are")
       .required()
       .one_of({"on", "off"});
 }

@@ -43,6 +43,13 @@ Result<api::Quota> requested_quota(const QuotaOptions& options) {
   return quota;
 }
 
+std::string size_text(uint64_t bytes, uint64_t compressed_bytes) {
+  std::string size = human_size(bytes);
+  // A node of an older release does not report the second size.
+  if (compressed_bytes == 0 || human_size(compressed_bytes) == size) return size;
+  return fmt::format("{} ({} after compression)", size, human_size(compressed_bytes));
+}
+
 UsageCells usage_cells(const std::optional<api::Usage>& usage, std::string& footnote) {
   if (!usage) return {};
   if (!usage->exact) footnote = fmt::format("~ {}\n", kNotExact);
@@ -66,9 +73,10 @@ std::string quota_text(const std::optional<api::Quota>& quota,
 
 void print_held(const std::optional<api::Quota>& quota, const std::optional<api::Usage>& usage) {
   if (!usage) return fmt::print("  usage: unknown, because too few nodes are responding\n");
-  std::string line = fmt::format("  usage: {}{}, {}", usage->exact ? "" : "about ",
-                                 human_count(at_least_zero(usage->objects), "object"),
-                                 human_size(at_least_zero(usage->bytes)));
+  std::string line =
+      fmt::format("  usage: {}{}, {}", usage->exact ? "" : "about ",
+                  human_count(at_least_zero(usage->objects), "object"),
+                  size_text(at_least_zero(usage->bytes), at_least_zero(usage->compressed_bytes)));
   if (usage->unfinished_uploads > 0)
     line += ", " + human_count(usage->unfinished_uploads, "incomplete upload");
   if (usage->age_ms > kOldMs)

@@ -13,6 +13,9 @@ Command add_quota_options(Command command, QuotaOptions& options);
 // Errors: usage_error().
 Result<api::Quota> requested_quota(const QuotaOptions& options);
 
+// "8.0 GiB (1.2 GiB after compression)", or only the first size if the two are about the same.
+std::string size_text(uint64_t bytes, uint64_t compressed_bytes);
+
 struct UsageCells {
   std::string objects = "?", size = "?", uploads = "?";
 };

@@ -8,6 +8,7 @@
 #include "base/core/limits.h"
 #include "base/core/text.h"
 #include "cli/node_table.h"
+#include "cli/quota.h"
 
 namespace covey {
 namespace {
@@ -42,7 +43,8 @@ std::string objects_text(const std::optional<api::Contents>& contents) {
       contents->buckets == 0
           ? "none; no buckets"
           : fmt::format("{}{} in {}, {}", precision, with_separators(contents->objects),
-                        human_count(contents->buckets, "bucket"), human_size(contents->bytes));
+                        human_count(contents->buckets, "bucket"),
+                        size_text(contents->bytes, contents->compressed_bytes));
   if (contents->age_ms >= kCountsAgeShownMs) text += " (as of " + human_ago(contents->age_ms) + ")";
   return text;
 }

@@ -65,17 +65,18 @@ Task<Result<PartitionSizes>> StorageMover::sizes() {
     const auto usage = co_await registers_.acceptor().usage().read(p);
     if (usage)
       for (const auto& [bucket, held] : *usage) all += held;
+    auto bytes = static_cast<uint64_t>(all.compressed_bytes());
     // Coded objects take only a column here.
     const auto state = topology_.layout();
     if (state->current.has_columns())
-      all.bytes /= data_columns(state->current.copies == kCopiesMax ? ErasureCode::kWide
-                                                                    : ErasureCode::kNarrow);
+      bytes /= data_columns(state->current.copies == kCopiesMax ? ErasureCode::kWide
+                                                                : ErasureCode::kNarrow);
     // Small objects have no blocks, and blocks of uploads no object yet.
     const uint64_t blocks = blocks_.estimate(p);
     const ErasureFigures coded = erasure_.figures(p);
     const bool has_wide =
         state->has_extra_copies() && erasure_.coverage().may_use(p, ErasureCode::kWide);
-    sizes.push_back({.bytes = std::max(blocks, static_cast<uint64_t>(all.bytes)),
+    sizes.push_back({.bytes = std::max(blocks, bytes),
                      .block_bytes = blocks,
                      .objects = static_cast<uint64_t>(all.objects),
                      .coded_bytes = coded.coded_bytes,

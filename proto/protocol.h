@@ -13,7 +13,7 @@ inline constexpr uint32_t kPeerProtocol = 1;
 // (docs/internals/adr/0012-levels.md). This is the highest level that this release knows; it also
 // knows all lower levels. Messages, fields and rows that an older release would not understand get
 // the next number. They are sent and stored only when the layout's level has reached that number.
-inline constexpr uint32_t kClusterLevel = 18;
+inline constexpr uint32_t kClusterLevel = 19;
 // From these levels on every node applies the policies of buckets and users, and knows sessions,
 // roles and groups.
 inline constexpr uint32_t kPolicyLevel = 2;
@@ -49,5 +49,6 @@ inline constexpr uint32_t kMovedBodiesLevel = 16;
 inline constexpr uint32_t kPackedRowsLevel = 16;   // formats/metadata.md
 inline constexpr uint32_t kSelfHealingLevel = 17;  // adr/0040-self-healing.md
 inline constexpr uint32_t kToleranceLevel = 18;    // adr/0042-two-failures.md
+inline constexpr uint32_t kCompressionLevel = 19;  // formats/compression.md
 
 }  // namespace covey

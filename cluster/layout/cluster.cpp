@@ -79,6 +79,7 @@ Task<Status> Cluster::found() {
   first.cluster = runtime_.rng.id<ClusterId>();
   first.epoch = 1;
   first.level = options_.meta.level;
+  first.compresses = options_.compresses && first.level >= kCompressionLevel;
   const MemberMeta& own = own_.meta();
   std::vector<Member> members(1);
   members[0] = {self(), own.name, own.zone, std::max<uint64_t>(own.capacity_bytes, 1),

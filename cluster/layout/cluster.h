@@ -49,6 +49,7 @@ struct ClusterOptions {
   std::vector<std::string> founding_peers;
   std::string founding_peers_file;  // where they are listed, for the operator; may be empty
   bool auto_layout = true;
+  bool compresses = true;  // LayoutState::compresses, if this node creates the cluster
   double balance_from_fill = kBalanceFromFill;
   uint32_t partitions = kPartitionsDefault;
   // Whether this node may vote and lead; while not, it only follows. May be empty: always.

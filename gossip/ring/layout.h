@@ -102,6 +102,8 @@ struct LayoutState {
   std::vector<GatewayNode> gateways;
   // The newest last. An entry stays until its node, or another of its name, is a member again.
   std::vector<EvictedNode> evicted;
+  // Whether new buckets compress. It is fixed when the cluster is created.
+  bool compresses = false;
   bool operator==(const LayoutState&) const = default;
 
   bool joint() const { return next.has_value(); }

@@ -13,6 +13,7 @@
 // whether it is an arbiter, and `varint gateways | (id | name)*` follows the recovery.
 // Format 8 is format 7 followed by `varint evicted | (id | name)*`.
 // Format 9 is format 8 with more than three copies: `u8 tolerance` follows each layout's `copies`.
+// Format 10 has the fields of format 9, with any number of copies, and stands for `compresses`.
 // Decoding accepts only what encoding makes: sorted unique members, distinct indices in range.
 #include <xxhash.h>
 
@@ -35,6 +36,7 @@ constexpr uint8_t kFormatWithColumns = 6;
 constexpr uint8_t kFormatWithRoles = 7;
 constexpr uint8_t kFormatWithEvicted = 8;
 constexpr uint8_t kFormatWithTolerance = 9;
+constexpr uint8_t kFormatWithCompression = 10;
 constexpr uint8_t kFormatWithoutRecovery = 2;
 constexpr uint8_t kFormatWithoutLevel = 3;
 constexpr size_t kChecksumBytes = 8;
@@ -213,6 +215,7 @@ uint8_t format_of(const LayoutState& state) {
   const auto has_arbiter = [](const Layout& layout) {
     return std::ranges::any_of(layout.members, &Member::arbiter);
   };
+  if (state.compresses) return kFormatWithCompression;
   if (state.has_extra_copies()) return kFormatWithTolerance;
   if (!state.evicted.empty()) return kFormatWithEvicted;
   if (!state.gateways.empty() || has_arbiter(state.current) ||
@@ -263,7 +266,7 @@ Result<LayoutState> decode_layout_state(std::string_view bytes) {
   LayoutState state;
   const uint8_t format = r.u8();
   if (format >= kFormat) state.level = r.u32();
-  if (format > kFormatWithTolerance)
+  if (format > kFormatWithCompression)
     return std::unexpected<Error>(outdated_release(state.level, kClusterLevel));
   if (format < kFormatWithoutRecovery) return std::unexpected<Error>(malformed("format"));
   if (sum.u64() != XXH3_64bits(body.data(), body.size()))
@@ -274,7 +277,7 @@ Result<LayoutState> decode_layout_state(std::string_view bytes) {
   const uint8_t columns = format >= kFormatWithRoles ? r.u8() : format == kFormatWithColumns;
   if (!r.ok() || !cluster || state.epoch == 0 || state.level == 0 || joint > 1 || columns > 1)
     return std::unexpected<Error>(malformed("header"));
-  state.cluster = *cluster;
+  state.cluster = *cluster, state.compresses = format == kFormatWithCompression;
   TRY(state.current, read_layout(r, format, columns == 1));
   if (joint) {
     TRY(Layout next, read_layout(r, format, columns == 1));

@@ -4,6 +4,7 @@
 #include "store/merged/row.h"
 #include "store/meta/range_scan.h"
 #include "store/meta/table_traits.h"
+#include "store/objects/model/stored_size.h"
 #include "store/objects/tables/keys.h"
 #include "store/register/entry.h"
 
@@ -32,7 +33,10 @@ void ProfileWalk::add_extent(const rows::Extent& extent, const std::string& stor
   const uint64_t last = (extent.offset() + extent.size() - 1) / extent.block_bytes();
   if (wanted == profiles_.end()) return;
   wanted->second.add(profile, static_cast<uint32_t>(last + 1));
-  wanted->second.bytes = std::max(wanted->second.bytes, extent.offset() + extent.size());
+  // An extent does not say how far the blocks before it are compressed.
+  const uint64_t before = extent.compressed_bytes().empty() ? extent.offset() : 0;
+  wanted->second.bytes =
+      std::max(wanted->second.bytes, before + extent.size() - saved_bytes(extent));
 }
 
 Task<Status> ProfileWalk::add_object(std::string_view row, bool available) {

@@ -97,15 +97,19 @@ using RowLookup = std::function<std::optional<std::string>(TableId table, std::s
 // What a bucket or a part of it holds, or the difference between two such values.
 struct Usage {
   int64_t objects = 0;
-  int64_t bytes = 0;    // of the objects, as readers get them
-  int64_t uploads = 0;  // multipart uploads that are neither completed nor aborted
+  int64_t bytes = 0;        // of the objects, as readers get them
+  int64_t uploads = 0;      // multipart uploads that are neither completed nor aborted
+  int64_t saved_bytes = 0;  // of `bytes`, by compression
+  int64_t compressed_bytes() const { return bytes - saved_bytes; }
   bool operator==(const Usage&) const = default;
   Usage& operator+=(const Usage& more) {
     objects += more.objects, bytes += more.bytes, uploads += more.uploads;
+    saved_bytes += more.saved_bytes;
     return *this;
   }
   Usage& operator-=(const Usage& less) {
     objects -= less.objects, bytes -= less.bytes, uploads -= less.uploads;
+    saved_bytes -= less.saved_bytes;
     return *this;
   }
 };

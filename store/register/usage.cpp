@@ -19,6 +19,8 @@ std::string encode_usage(const Usage& usage) {
   w.varint(static_cast<uint64_t>(usage.objects));
   w.varint(static_cast<uint64_t>(usage.bytes));
   w.varint(static_cast<uint64_t>(usage.uploads));
+  // Releases before kCompressionLevel reject a longer row.
+  if (usage.saved_bytes != 0) w.varint(static_cast<uint64_t>(usage.saved_bytes));
   return value;
 }
 
@@ -29,6 +31,7 @@ Result<Usage> decode_usage(std::string_view bytes) {
   usage.objects = static_cast<int64_t>(r.varint());
   usage.bytes = static_cast<int64_t>(r.varint());
   usage.uploads = static_cast<int64_t>(r.varint());
+  if (!r.rest().empty()) usage.saved_bytes = static_cast<int64_t>(r.varint());
   if (!r.done() || format != kFormat)
     return fail(ErrorCode::kCorrupt, "cannot read the bucket usage counters");
   return usage;
@@ -110,7 +113,7 @@ void UsageRows::add(PartitionId partition, const BucketId& bucket, const Usage& 
   WriteBatch::Op* written = find_op(batch, key);
   Result<Usage> now = written ? usage_in(written->value) : stored_usage(key);
   if (now) *now += change;
-  if (!now || now->objects < 0 || now->bytes < 0 || now->uploads < 0) {
+  if (!now || now->objects < 0 || now->bytes < 0 || now->uploads < 0 || now->saved_bytes < 0) {
     // A count is never worth a refused write.
     log_warn("partition {}: recalculating bucket usage", partition);
     batch.erase(counted_store_key(partition));

@@ -4,6 +4,7 @@
 
 #include "base/core/codec.h"
 #include "base/core/limits.h"
+#include "proto/protocol.h"
 #include "store/quorum/replicas.h"
 
 namespace covey {
@@ -51,9 +52,10 @@ Task<Status> BucketUsage::count(Scope& scope) {
 }
 
 // ---- what nodes say to each other
-// A question: count and partitions (u16 each; none: all), a bucket's id or nothing. An answer: the
-// partition to go on with (u16; 0: none), then for each partition: number u16, up to date u8, count
-// and buckets: id, objects, bytes, uploads (varints).
+// A question: count and partitions (u16 each; none: all), a bucket's id or nothing, and a byte if
+// it asks for saved bytes. An answer: the partition to go on with (u16; 0: none), then for each
+// partition: number u16, up to date u8, count and buckets: id, objects, bytes, uploads and, if
+// asked for, saved bytes (varints).
 
 std::string BucketUsage::encode(const Question& question) {
   std::string out;
@@ -61,6 +63,7 @@ std::string BucketUsage::encode(const Question& question) {
   w.u16(static_cast<uint16_t>(question.partitions.size()));
   for (PartitionId partition : question.partitions) w.u16(static_cast<uint16_t>(partition));
   if (question.bucket) w.raw(question.bucket->view());
+  if (question.with_saved_bytes) w.u8(1);
   return out;
 }
 
@@ -69,12 +72,15 @@ Result<BucketUsage::Question> BucketUsage::decode_question(std::string_view byte
   Reader r(bytes);
   const size_t count = r.u16();
   for (size_t i = 0; i < count && r.ok(); ++i) question.partitions.push_back(r.u16());
-  if (r.ok() && !r.rest().empty()) question.bucket = BucketId::from_bytes(r.raw(BucketId::kSize));
+  if (r.rest().size() >= BucketId::kSize)
+    question.bucket = BucketId::from_bytes(r.raw(BucketId::kSize));
+  question.with_saved_bytes = !r.rest().empty() && r.u8() == 1;
   if (!r.done()) return fail(ErrorCode::kInvalid, "cannot decode a bucket usage request");
   return question;
 }
 
-Status BucketUsage::decode_counts(std::string_view bytes, Counts& counts, PartitionId& next) {
+Status BucketUsage::decode_counts(const Question& question, std::string_view bytes, Counts& counts,
+                                  PartitionId& next) {
   Reader r(bytes);
   next = r.u16();
   while (r.ok() && !r.rest().empty()) {
@@ -88,6 +94,7 @@ Status BucketUsage::decode_counts(std::string_view bytes, Counts& counts, Partit
       usage.objects = static_cast<int64_t>(r.varint());
       usage.bytes = static_cast<int64_t>(r.varint());
       usage.uploads = static_cast<int64_t>(r.varint());
+      if (question.with_saved_bytes) usage.saved_bytes = static_cast<int64_t>(r.varint());
       if (bucket) count.buckets[*bucket] = usage;
     }
   }
@@ -125,6 +132,7 @@ Task<Result<PeerMessage>> BucketUsage::serve(NodeId, PeerMessage message) {
       w.varint(static_cast<uint64_t>(usage.objects));
       w.varint(static_cast<uint64_t>(usage.bytes));
       w.varint(static_cast<uint64_t>(usage.uploads));
+      if (question.with_saved_bytes) w.varint(static_cast<uint64_t>(usage.saved_bytes));
     }
   }
   PeerMessage out;
@@ -145,7 +153,7 @@ Task<BucketUsage::Counts> BucketUsage::ask_one(NodeId node, Question question, T
     request.head = encode(question);
     auto answer = co_await peers_.call(node, PeerService::kUsage, std::move(request), deadline);
     PartitionId next = 0;
-    more = answer && decode_counts(answer->head, counts, next) && next != 0;
+    more = answer && decode_counts(question, answer->head, counts, next) && next != 0;
     auto& left = question.partitions;
     if (more) left.erase(left.begin(), std::find(left.begin(), left.end(), next));
     more = more && !left.empty();
@@ -170,10 +178,11 @@ Task<BucketUsage::Sizes> BucketUsage::ask(std::vector<PartitionId> partitions,
   auto layout = topology_.layout();
   if (partitions.empty())
     for (PartitionId p = 0; p < layout->current.partitions(); ++p) partitions.push_back(p);
+  const Question question{partitions, bucket, layout->level >= kCompressionLevel};
   Gather<Counts> gather;
   for (const Member& member : layout->current.members)
     if (topology_.alive(member.id))
-      gather.ask(scope_, member.id, ask_one(member.id, Question{partitions, bucket}, deadline));
+      gather.ask(scope_, member.id, ask_one(member.id, question, deadline));
   auto told = [&](PartitionId partition) {
     const Count* count = best(layout->current, partition, gather);
     return count && count->current;

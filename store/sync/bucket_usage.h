@@ -55,10 +55,12 @@ class BucketUsage final : public PeerHandler {
   struct Question {
     std::vector<PartitionId> partitions;
     std::optional<BucketId> bucket;
+    bool with_saved_bytes = false;  // from kCompressionLevel on
   };
   static std::string encode(const Question& question);
   static Result<Question> decode_question(std::string_view bytes);
-  static Status decode_counts(std::string_view bytes, Counts& counts, PartitionId& next);
+  static Status decode_counts(const Question& question, std::string_view bytes, Counts& counts,
+                              PartitionId& next);
 
   Task<Status> count(Scope& scope);
   // Of the partition: by the first of its replicas that is up to date, else by any. nullptr: none.

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "store/objects/model/stored_size.h"
 #include "store/objects/tables/keys.h"
 #include "store/register/entry.h"
 
@@ -19,8 +20,11 @@ void add_blocks(const Extents& extents, PartitionId partition, NamedBlocks::Some
         extent.block_bytes() == 0 || extent.size() == 0)
       continue;
     uint64_t size = extent.block_bytes(), end = extent.offset() + extent.size();
-    for (uint64_t i = extent.offset() / size; i * size < end; ++i)
-      some.blocks.push_back({{*version, static_cast<uint32_t>(i)}, std::min(size, end - i * size)});
+    for (uint64_t i = extent.offset() / size; i * size < end; ++i) {
+      const uint64_t compressed = compressed_bytes(extent, i);
+      some.blocks.push_back({{*version, static_cast<uint32_t>(i)},
+                             compressed > 0 ? compressed : std::min(size, end - i * size)});
+    }
   }
 }
 

@@ -9,6 +9,7 @@
 // delete use the keys that a put of the same --prefix and --keys made; fill puts each of them once.
 // distinct is a fill whose bodies differ, for stores that deduplicate; readback gets each key once.
 // rename copies each key and deletes the original.
+// --body FILE sends the first bytes of that file instead of random ones.
 // --first N begins with that key, and --stride N goes over the keys in steps of N.
 #include <algorithm>
 #include <atomic>
@@ -31,7 +32,7 @@ namespace {
 
 struct Options {
   std::vector<std::string> endpoints, pids;
-  std::string bucket = "bench", op = "put", prefix = "k";
+  std::string bucket = "bench", op = "put", prefix = "k", body_file;
   size_t size = 4096, inflight = 16, keys = 100000, first = 0, stride = 1;
   double seconds = 10;
   Credentials who;
@@ -71,6 +72,8 @@ Options parse(int argc, char** argv) {
       o.op = value;
     else if (name == "--prefix")
       o.prefix = value;
+    else if (name == "--body")
+      o.body_file = value;
     else if (name == "--size")
       o.size = std::stoull(value);
     else if (name == "--inflight")
@@ -212,6 +215,9 @@ int main(int argc, char** argv) {
   uint64_t state = 88172645463325252ull;
   for (char& c : body)
     state ^= state << 13, state ^= state >> 7, state ^= state << 17, c = static_cast<char>(state);
+  if (!o.body_file.empty() && !std::ifstream(o.body_file).read(body.data(), std::ssize(body)))
+    std::fprintf(stderr, "s3_bench: cannot read %zu bytes from --body\n", body.size()),
+        std::exit(2);
   std::string sha = sha256_hex(body);
   std::atomic<uint64_t> next{o.first};
   std::atomic<bool> stop{false};

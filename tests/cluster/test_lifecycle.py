@@ -38,8 +38,9 @@ def test_the_other_nodes_go_on_for_one_that_is_dead(cluster, bucket):
     cluster.kill(3)
     expire(client, bucket, 1)
     wait_until("nothing is left", lambda: not keys(client, bucket))
-    said = [job(cluster, k)["doing"] for k in (1, 2)]
-    assert sum(int(re.match(r"(\d+) objects? removed", text)[1]) for text in said) >= 50, said
+    # During a pass, the job names the bucket instead of its totals.
+    totals = [wait_until("the pass ends", lambda k=k: re.match(r"(\d+) objects? removed", job(cluster, k)["doing"])) for k in (1, 2)]
+    assert sum(int(total[1]) for total in totals) >= 50, totals
 
 
 def test_a_clock_ten_years_ahead_removes_nothing(cluster, bucket):

@@ -180,7 +180,7 @@ class LocalBlocks : public Blocks {
   }
   Task<Result<Blob>> get(PartitionId, BlockId id, uint32_t offset, uint32_t size, TimePoint,
                          CheckedBy = CheckedBy::kChecksums, bool sealed = false) override {
-    sealed_calls += sealed ? 1 : 0;
+    sealed_calls += sealed ? 1 : 0, read_bytes += size;
     auto it = blocks.find(id);
     if (it == blocks.end() || offset + size > it->second.size())
       co_return fail(ErrorCode::kNotFound);
@@ -192,6 +192,7 @@ class LocalBlocks : public Blocks {
   }
   uint32_t read_step(PartitionId, BlockId) const override { return 256 * 1024; }
   bool has_hard_disks() const override { return on_hard_disk; }
+  size_t carried_bytes_max() const override { return carried_bytes; }
   Task<void> prefetch(std::vector<BlockKey> keys) override {
     prefetches.push_back(keys.size());
     co_return;
@@ -207,6 +208,7 @@ class LocalBlocks : public Blocks {
 
   std::map<BlockId, std::string> blocks;
   bool on_hard_disk = false;
+  size_t carried_bytes = 0, read_bytes = 0;
   std::vector<size_t> prefetches;  // the number of blocks in each
   int sealed_calls = 0;            // puts and gets that would need no TLS
 };

@@ -52,9 +52,9 @@ def get(lab, site, key):
         return lab.client().get_object(Bucket=lab.bucket, Key=key)["Body"].read()
 
 
-def upload(lab, files, up_mbit):
+def upload(lab, files, up_mbit, body=None):
     """Files of 20 MB as `aws s3 cp` sends them (parts of 8 MiB, 10 at once, 60 s of patience), but with one try."""
-    body, problems = os.urandom(FILE_BYTES), set()
+    body, problems = body or os.urandom(FILE_BYTES), set()
     put(lab, 0, "small", b"x" * 4000)
     lab.shape(up_mbit)
     gets = Probe(lab, 0, lambda s3, _: s3.get_object(Bucket=lab.bucket, Key="small")["Body"].read())

@@ -102,6 +102,7 @@ FileField bucket_fields() {
        {"quota", kSize},
        {"quota_objects", kNumber},
        {"stale_reads", kFlag},
+       {"compression", kFlag, kNeverPruned},
        {"keep_removed", kDuration},
        map_of("allow", FileField("", kSet).one_of("read write owner")).refers_to("user"),
        {"policy", kDocument},

@@ -104,6 +104,7 @@ Doc fields_of_settings(const BucketState& bucket, const UserLabels& users) {
              {"quota", limit_value(bucket.quota.bytes)},
              {"quota_objects", limit_value(bucket.quota.objects)},
              {"stale_reads", bucket.stale_reads},
+             {"compression", bucket.compresses},
              {"keep_removed", number_value(static_cast<uint64_t>(ms_of(bucket.keep_removed)))},
              {"policy", compact_document(kept_setting(bucket, "policy"))},
              {"acl", acl},
@@ -133,6 +134,7 @@ Result<SettingChanges> change_settings_by(const EntryChange& change, const UserL
     keep_field(field, "quota",
                to_string(Quota{change.limit("quota"), change.limit("quota_objects")}));
   keep_field("stale_reads", kStaleReadsSetting, change.flag("stale_reads") ? "1" : "");
+  keep_field("compression", kCompressionSetting, change.flag("compression") ? "on" : "off");
   keep_field("keep_removed", kKeepRemovedSetting,
              change["keep_removed"].is_null() ? "" : change["keep_removed"].dump());
   keep_field("policy", "policy", change["policy"]);

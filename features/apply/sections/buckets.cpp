@@ -8,6 +8,7 @@
 #include "features/events/s3/rules_document.h"
 #include "features/replication/core/link_table.h"
 #include "features/replication/core/rules.h"
+#include "proto/protocol.h"
 #include "s3gw/ops/names.h"
 #include "s3gw/ops/new_bucket.h"
 #include "s3gw/ops/settings.h"
@@ -90,6 +91,7 @@ LiveEntries read_buckets(Inventory& inventory) {
 BucketState fresh_bucket(const Inventory& inventory) {
   BucketState bucket;
   if (inventory.core.config.new_buckets == "closed") close_settings(bucket.settings);
+  if (inventory.core.topology.layout()->compresses) bucket.settings[kCompressionSetting] = "on";
   parse_settings(bucket);
   return bucket;
 }
@@ -207,6 +209,10 @@ Status check_bucket(const Inventory& inventory, const Doc& cluster, EntryChange&
   for (const char* field : {"versioning", "stale_reads", "events"})
     if (change["consistency"] == "available" && change.differs(field))
       return wrong_field(field, fmt::format("{} requires a bucket with strong consistency", field));
+  if (change.differs("compression")) {
+    const Status known = check_level(inventory.core.topology, kCompressionLevel, "compression");
+    if (!known) return wrong_field("compression", known.error().message);
+  }
   if (change.number("keep_removed") > kKeepRemovedMsMax)
     return wrong_field("keep_removed", "keep_removed must not exceed 100 years");
   if (change.differs("logging") && !change["logging"].empty() &&

@@ -4,7 +4,9 @@
 #include "base/core/check.h"
 #include "base/core/ids.h"
 #include "base/core/limits.h"
+#include "store/objects/bodies/compressed_block.h"
 #include "store/objects/bodies/manifest.h"
+#include "store/objects/model/stored_size.h"
 
 namespace covey {
 namespace {
@@ -20,7 +22,8 @@ constexpr size_t kPrefetchedBlocksMax = 16;
 // A reader that finds no memory goes on in such steps, one at a time: many clients that take their
 // bodies slowly must not keep others from being served.
 constexpr uint32_t kShortStepBytes = 64 * kKiB;
-constexpr size_t kOpenedHereBytes = 256 * kKiB;  // 0.1 ms of the loop's time
+constexpr size_t kOpenedHereBytes = 256 * kKiB;    // 0.1 ms of the loop's time
+constexpr size_t kFetchedWholeBytes = 128 * kKiB;  // of a compressed block, even for a short range
 // Over a slow link; whether anybody answers is watched by BlockReads.
 constexpr Duration kBlockReadTimeout = std::chrono::seconds(50);
 
@@ -37,43 +40,70 @@ struct ReadPiece {
   std::shared_ptr<const BodyCipher> cipher;  // null: they are plain in the block, too
   bool is_quick = false;                     // the cipher takes no longer than the checksum
   bool is_prefetched = false;
-  uint64_t block_size = 0;   // of plain bytes
-  uint64_t first_chunk = 0;  // the body's chunk with which the block begins
+  uint32_t compressed_bytes = 0;  // of the whole block; 0: it is not compressed
+  uint64_t block_size = 0;        // of plain bytes
+  uint64_t first_chunk = 0;       // the body's chunk with which the block begins
 };
 
-Task<Result<Blob>> open_sealed(Pool& cpu, const ReadPiece& piece, Blob sealed, uint64_t first) {
-  // What is in this processor's cache is opened sooner than handed to another one.
-  if (piece.is_quick && sealed.size() <= kOpenedHereBytes)
-    co_return piece.cipher->open(sealed.view(), first);
-  auto open = [cipher = piece.cipher, sealed = std::move(sealed), first] {
-    return cipher->open(sealed.view(), first);
-  };
-  co_return co_await cpu.run(std::move(open));
+Task<Result<Blob>> get_stored(Blocks& blocks, const ReadPiece& piece, uint64_t offset,
+                              uint64_t size, TimePoint deadline, CheckedBy by) {
+  return blocks.get(piece.home, piece.block, static_cast<uint32_t>(offset),
+                    static_cast<uint32_t>(size), deadline, by,
+                    piece.cipher && piece.cipher->is_private());
 }
 
 // The piece of an encrypted block: its chunks are fetched, opened and cut.
-Task<Result<Blob>> get_sealed(Pool& cpu, Blocks& blocks, ReadPiece piece, TimePoint deadline) {
+Task<Result<Blob>> get_sealed(Pool& cpu, Blocks& blocks, const ReadPiece& piece, TimePoint deadline,
+                              CheckedBy by) {
   const SealedRange range = sealed_range(piece.offset, piece.size, piece.block_size);
-  for (CheckedBy by = CheckedBy::kCaller;; by = CheckedBy::kChecksums) {
-    CO_TRY(Blob sealed,
-           co_await blocks.get(piece.home, piece.block, static_cast<uint32_t>(range.offset),
-                               static_cast<uint32_t>(range.size), deadline, by,
-                               piece.cipher->is_private()));
-    Result<Blob> plain =
-        co_await open_sealed(cpu, piece, std::move(sealed), piece.first_chunk + range.first);
-    if (plain) co_return plain->slice(range.skip, piece.size);
-    if (by == CheckedBy::kChecksums) co_return plain;
-  }
+  CO_TRY(Blob sealed, co_await get_stored(blocks, piece, range.offset, range.size, deadline, by));
+  // What is in this processor's cache is opened sooner than handed to another one.
+  const bool stays_here = piece.is_quick && sealed.size() <= kOpenedHereBytes;
+  auto open = [piece, range, sealed = std::move(sealed)]() -> Result<Blob> {
+    TRY(const Blob plain, piece.cipher->open(sealed.view(), piece.first_chunk + range.first));
+    return plain.slice(range.skip, piece.size);
+  };
+  if (stays_here) co_return open();
+  co_return co_await cpu.run(std::move(open));
 }
 
+// The piece of a compressed block. The table is fetched by itself only if that saves much.
+Task<Result<Blob>> get_frames(Pool& cpu, Blocks& blocks, const ReadPiece& piece, TimePoint deadline,
+                              CheckedBy by) {
+  const CompressedBlock block{piece.block.index, static_cast<uint32_t>(piece.block_size),
+                              piece.compressed_bytes, piece.cipher.get()};
+  const bool at_once =
+      piece.size == block.plain_bytes || block.stored_bytes() <= kFetchedWholeBytes;
+  const uint32_t first_bytes = at_once ? block.stored_bytes() : block.stored_table_bytes();
+  CO_TRY(Blob stored, co_await get_stored(blocks, piece, 0, first_bytes, deadline, by));
+  CO_TRY(FrameRange range, block.locate(stored.view(), piece.offset, piece.size));
+  if (at_once) {
+    stored = stored.slice(range.stored_offset, range.stored_bytes);
+  } else {
+    CO_TRY(stored, co_await get_stored(blocks, piece, range.stored_offset, range.stored_bytes,
+                                       deadline, by));
+  }
+  const bool stays_here = range.sizes.size() == 1 && (piece.is_quick || !piece.cipher);
+  auto decompress = [block, cipher = piece.cipher, range = std::move(range),
+                     stored = std::move(stored)] { return block.decompress(range, stored.view()); };
+  if (stays_here) co_return decompress();
+  co_return co_await cpu.run(std::move(decompress));
+}
+
+Task<Result<Blob>> get_piece(Pool& cpu, Blocks& blocks, const ReadPiece& piece, TimePoint deadline,
+                             CheckedBy by) {
+  if (piece.compressed_bytes > 0) return get_frames(cpu, blocks, piece, deadline, by);
+  if (piece.cipher) return get_sealed(cpu, blocks, piece, deadline, by);
+  return get_stored(blocks, piece, piece.offset, piece.size, deadline, by);
+}
+
+// Only a wrong checksum condemns a copy. One that fails to decrypt or decompress is kept.
 Task<Result<Blob>> get_leased(Pool& cpu, Blocks& blocks, ReadPiece piece, TimePoint deadline,
                               MemoryLease lease) {
-  Result<Blob> bytes = fail(ErrorCode::kCancelled);
-  if (piece.cipher) {
-    bytes = co_await get_sealed(cpu, blocks, std::move(piece), deadline);
-  } else {
-    bytes = co_await blocks.get(piece.home, piece.block, piece.offset, piece.size, deadline);
-  }
+  const CheckedBy by = piece.cipher ? CheckedBy::kCaller : CheckedBy::kChecksums;
+  Result<Blob> bytes = co_await get_piece(cpu, blocks, piece, deadline, by);
+  if (bytes.is(ErrorCode::kCorrupt) && by == CheckedBy::kCaller)
+    bytes = co_await get_piece(cpu, blocks, piece, deadline, CheckedBy::kChecksums);
   if (!bytes) co_return bytes;
   co_return leased(std::move(*bytes), std::move(lease));
 }
@@ -133,7 +163,8 @@ class ExtentReader : public BodyReader {
   // The next piece, or as little of it as goes without a lease.
   ReadPiece take_piece(const MemoryLease& lease) {
     ReadPiece piece = pieces_.front();
-    const uint32_t unit = piece.cipher ? kCipherChunkBytes : kShortStepBytes;
+    const uint32_t unit =
+        piece.cipher || piece.compressed_bytes > 0 ? kCipherChunkBytes : kShortStepBytes;
     uint32_t step = unit - piece.offset % unit;
     if (lease || !piece.memory.empty() || piece.size <= step) {
       pieces_.pop_front();
@@ -230,18 +261,18 @@ class ExtentReader : public BodyReader {
              co_await keys_->open(extent.cipher(), extent.version(), client_key_, deadline()));
       cipher = std::make_shared<const BodyCipher>(key.cipher, key.key, key.is_private);
     }
+    if (!extent.compressed_bytes().empty() && extent.offset() + extent.size() > extent.body_size())
+      co_return fail(ErrorCode::kCorrupt, "an extent exceeds the size of the compressed data");
     if (extent.inline_body().empty()) {
       plan_blocks(extent, std::move(cipher));
       co_return Status();
     }
     ReadPiece piece;
-    piece.memory = Blob::copy(extent.inline_body());
-    if (cipher) {
-      CO_TRY(Blob plain, cipher->open(piece.memory.view(), 0));
-      if (plain.size() != extent.cipher().size())
-        co_return fail(ErrorCode::kCorrupt, "inline object data has the wrong size");
-      piece.memory = plain.slice(extent.offset(), extent.size());
-    }
+    const uint64_t size = cipher ? extent.cipher().size() : extent.body_size();
+    CO_TRY(const Blob plain,
+           decode_inline(Blob::copy(extent.inline_body()), cipher.get(),
+                         size > 0 ? size : extent.size(), compressed_bytes(extent, 0)));
+    piece.memory = plain.slice(extent.offset(), extent.size());
     pieces_.push_back(std::move(piece));
     co_return Status();
   }
@@ -253,10 +284,14 @@ class ExtentReader : public BodyReader {
     // Another node may have sealed it by AES, which this processor does in software.
     const bool is_quick = cipher_kind(extent.cipher().algorithm()) == CipherKind::kAes256Gcm &&
                           fastest_cipher() == CipherKind::kAes256Gcm;
+    const uint64_t body_size = cipher ? extent.cipher().size() : extent.body_size();
     uint64_t step = 0;
     while (at < end) {
       uint64_t index = at / block_bytes, within = at % block_bytes;
-      if (step == 0 || within == 0) {
+      const uint32_t compressed = compressed_bytes(extent, index);
+      if (compressed > 0) {
+        step = block_bytes;  // each further piece would read the table again
+      } else if (step == 0 || within == 0) {
         step = blocks_.read_step(extent.home(), {version, static_cast<uint32_t>(index)});
         if (cipher) step = step / (kCipherChunkBytes + kCipherTagBytes) * kCipherChunkBytes;
       }
@@ -269,7 +304,8 @@ class ExtentReader : public BodyReader {
       piece.size = static_cast<uint32_t>(size);
       piece.cipher = cipher;
       piece.is_quick = is_quick;
-      if (cipher) piece.block_size = std::min(block_bytes, extent.cipher().size() - (at - within));
+      piece.compressed_bytes = compressed;
+      if (body_size > 0) piece.block_size = std::min(block_bytes, body_size - (at - within));
       piece.first_chunk = (at - within) / kCipherChunkBytes;
       pieces_.push_back(std::move(piece));
       at += size;
@@ -307,6 +343,20 @@ std::unique_ptr<BodyReader> open_body_reader(Runtime runtime, Scope& scope, Memo
                                              EncryptionKeys* keys, BodyAt body) {
   return std::make_unique<ExtentReader>(runtime, scope, memory, registers, blocks, keys,
                                         std::move(body));
+}
+
+Result<Blob> decode_inline(Blob stored, const BodyCipher* cipher, uint64_t size,
+                           uint32_t compressed_bytes) {
+  if (compressed_bytes > 0) {
+    const CompressedBlock block{0, static_cast<uint32_t>(size), compressed_bytes, cipher};
+    return block.read(stored.view(), 0, block.plain_bytes);
+  }
+  if (cipher != nullptr) {
+    TRY(stored, cipher->open(stored.view(), 0));
+  }
+  if (stored.size() != size)
+    return fail(ErrorCode::kCorrupt, "inline object data has the wrong size");
+  return stored;
 }
 
 std::unique_ptr<BodyReader> memory_body_reader(Blob body) {

@@ -8,9 +8,11 @@
 #include "gossip/ring/columns.h"
 #include "proto/protocol.h"
 #include "store/block/blocks.h"
+#include "store/objects/bodies/compressed_block.h"
 #include "store/objects/buckets/pending_block.h"
 #include "store/objects/buckets/step.h"
 #include "store/objects/encryption/object_encryption.h"
+#include "store/objects/model/stored_size.h"
 #include "store/objects/tables/keys.h"
 #include "store/quorum/replicas.h"
 
@@ -33,13 +35,23 @@ constexpr uint64_t kCarriedBytesPerSecond = 4 * kMiB, kCarryFreeBytesMin = kGiB;
 constexpr uint64_t kSplitBlockBytesMin = 256 * kKiB;
 constexpr Duration kCarryBurst = std::chrono::seconds(1);
 
+// How the blocks of one body are stored.
+struct Encoding {
+  std::optional<BodyCipher> cipher;
+  bool compresses = false;
+
+  bool changes_bytes() const { return cipher || compresses; }
+  bool is_private() const { return cipher && cipher->is_private(); }
+};
+
 // Blocks of one body on their way to the replicas.
 struct Flow {
   explicit Flow(bool available) : available(available) {}
   Scope scope;
   Semaphore slots{kBlocksInFlight};
   bool available;  // any copy will do while a majority does not answer
-  std::optional<BodyCipher> cipher;
+  Encoding encoding;
+  std::vector<uint32_t> compressed_bytes;  // as in the extent
   Status failed;
   bool any_stored = false;
 };
@@ -48,7 +60,7 @@ struct Flow {
 struct ReadBlock {
   Blob bytes;
   MemoryLease lease;
-  MemoryLease sealed;   // for the encrypted copy: hashes still read the plain bytes meanwhile
+  MemoryLease encoded;  // for the stored form: hashes still read the plain bytes meanwhile
   uint64_t offset = 0;  // in the body
 };
 
@@ -67,26 +79,38 @@ size_t block_bytes_for(const Layout& layout, int64_t declared, bool encrypt) {
   return chunk * rounded_up(static_cast<uint64_t>(declared), blocks * chunk);
 }
 
-// Bytes as they are to be stored. `first`: the chunk of the body that they begin with.
-Task<Blob> sealed(Pool& cpu, const std::optional<BodyCipher>& cipher, Blob plain, uint64_t first) {
-  if (!cipher || plain.empty()) co_return plain;
-  if (plain.size() <= kInlineBytesMax) co_return cipher->seal(plain.view(), first);
-  auto seal = [cipher = *cipher, plain = std::move(plain), first] {
-    return cipher.seal(plain.view(), first);
+// Block `index` of a body, which begins at byte `offset`, in its stored form.
+Task<EncodedBlock> encode(Pool& cpu, Encoding how, Blob plain, uint32_t index, uint64_t offset) {
+  how.compresses = how.compresses && may_compress(plain.view());
+  if (!how.changes_bytes() || plain.empty()) co_return EncodedBlock{std::move(plain)};
+  const bool is_small = plain.size() <= kInlineBytesMax;
+  auto work = [how, plain = std::move(plain), index, offset] {
+    const BodyCipher* cipher = how.cipher ? &*how.cipher : nullptr;
+    auto compressed = how.compresses ? compress_block(plain.view(), index, cipher) : std::nullopt;
+    if (compressed) return std::move(*compressed);
+    return EncodedBlock{cipher ? cipher->seal(plain.view(), offset / kCipherChunkBytes) : plain};
   };
-  co_return co_await cpu.run(std::move(seal));
+  if (is_small) co_return work();
+  co_return co_await cpu.run(std::move(work));
 }
 
-// The same for a block, which keeps only the memory that these bytes need.
-Task<Blob> as_stored(Pool& cpu, const std::optional<BodyCipher>& cipher, ReadBlock block) {
-  Blob bytes =
-      co_await sealed(cpu, cipher, std::move(block.bytes), block.offset / kCipherChunkBytes);
-  co_return leased(std::move(bytes), std::move(cipher ? block.sealed : block.lease));
+// The same for a block that was read, which then keeps only the memory that these bytes need.
+Task<EncodedBlock> as_stored(Pool& cpu, const Encoding& how, ReadBlock block, uint32_t index) {
+  EncodedBlock stored = co_await encode(cpu, how, std::move(block.bytes), index, block.offset);
+  MemoryLease& lease = how.cipher || stored.compressed_bytes > 0 ? block.encoded : block.lease;
+  lease.shrink(stored.bytes.size());
+  stored.bytes = leased(std::move(stored.bytes), std::move(lease));
+  co_return stored;
 }
 
 Task<void> put_block(Runtime& runtime, Blocks& blocks, Flow& flow, PartitionId home, BlockId id,
                      BlockOwner owner, ReadBlock block, PlaceInBody place) {
-  Blob bytes = co_await as_stored(runtime.cpu, flow.cipher, std::move(block));
+  EncodedBlock stored = co_await as_stored(runtime.cpu, flow.encoding, std::move(block), id.index);
+  Blob bytes = std::move(stored.bytes);
+  if (stored.compressed_bytes > 0) {
+    flow.compressed_bytes.resize(std::max<size_t>(flow.compressed_bytes.size(), id.index + 1));
+    flow.compressed_bytes[id.index] = stored.compressed_bytes;
+  }
   const TimePoint deadline = runtime.clock.after(kBlockWriteTimeout);
   Status put;
   if (flow.available) {
@@ -101,10 +125,10 @@ Task<void> put_block(Runtime& runtime, Blocks& blocks, Flow& flow, PartitionId h
   if (place.on_sent) place.on_sent();
 }
 
-Task<void> put_pending(Runtime runtime, Blocks& blocks, std::optional<BodyCipher> cipher,
-                       BlockKey key, BlockOwner owner, ReadBlock block, NodeId holder,
+Task<void> put_pending(Runtime runtime, Blocks& blocks, Encoding encoding, BlockKey key,
+                       BlockOwner owner, ReadBlock block, NodeId holder,
                        std::shared_ptr<PendingBlock> pending) {
-  PlaceInBody place{.first_to = holder, .sealed = cipher && cipher->is_private()};
+  PlaceInBody place{.first_to = holder, .sealed = encoding.is_private()};
   auto let_row_follow = [pending, &clock = runtime.clock,
                          until = runtime.clock.after(kRowFollowsWithin)] {
     if (pending->sent && pending->under_way && clock.now() <= until) pending->row_may_follow.set();
@@ -117,9 +141,11 @@ Task<void> put_pending(Runtime runtime, Blocks& blocks, std::optional<BodyCipher
     if (!pending->under_way) pending->under_way = {version, node};
     let_row_follow();
   };
-  Blob bytes = co_await as_stored(runtime.cpu, cipher, std::move(block));
-  pending->outcome = co_await blocks.put(key.home, key.id, std::move(owner), std::move(bytes),
-                                         runtime.clock.after(kBlockWriteTimeout), std::move(place));
+  EncodedBlock stored = co_await as_stored(runtime.cpu, encoding, std::move(block), 0);
+  pending->compressed_bytes = stored.compressed_bytes;
+  pending->outcome =
+      co_await blocks.put(key.home, key.id, std::move(owner), std::move(stored.bytes),
+                          runtime.clock.after(kBlockWriteTimeout), std::move(place));
   pending->ended.set();
   pending->row_may_follow.set();
 }
@@ -144,25 +170,25 @@ Task<Result<Blob>> read_block(BodySource& body, size_t block_bytes) {
 // The block at `offset`, after there is memory for it: until then nothing is read from the client.
 // A task that waits here holds memory only for whole blocks, which are processed without the task.
 Task<Result<ReadBlock>> next_block(Runtime& runtime, MemoryBudget& memory, BodySource& body,
-                                   size_t block_bytes, uint64_t offset, bool encrypt) {
+                                   size_t block_bytes, uint64_t offset, bool is_encoded) {
   size_t most = block_bytes;
   int64_t declared = body.declared_bytes();
   if (declared >= 0) {
     uint64_t size = static_cast<uint64_t>(declared);
     most = static_cast<size_t>(std::min<uint64_t>(most, size - std::min(size, offset)));
   }
-  const size_t sealed = encrypt ? sealed_bytes(most) : 0;
+  const size_t encoded = is_encoded ? sealed_bytes(most) : 0;
   if (most > MemoryBudget::kSmallBodyBytes) most += kReadingBytes;
   TimePoint until = runtime.clock.after(kMemoryWait);
-  CO_TRY(MemoryLease lease, co_await memory.body_share(declared).acquire(most + sealed, until));
+  CO_TRY(MemoryLease lease, co_await memory.body_share(declared).acquire(most + encoded, until));
   ReadBlock block;
-  block.sealed = lease.split(sealed), block.offset = offset;
+  block.encoded = lease.split(encoded), block.offset = offset;
   body.lend(std::move(lease));
   Result<Blob> bytes = co_await read_block(body, block_bytes);
   block.lease = body.take_lease();
   if (!bytes) co_return std::unexpected<Error>(std::move(bytes).error());
   block.lease.shrink(bytes->size());
-  if (encrypt) block.sealed.shrink(sealed_bytes(bytes->size()));
+  block.encoded.shrink(sealed_bytes(bytes->size()));
   block.bytes = std::move(*bytes);
   co_return block;
 }
@@ -190,7 +216,7 @@ Task<Result<uint64_t>> pump(Runtime& runtime, MemoryBudget& memory, Blocks& bloc
                          : declared < 0 ? kPutBytesMax
                                         : static_cast<uint64_t>(declared);
     PlaceInBody place{.bytes_after = all - std::min(all, size),
-                      .sealed = flow.cipher && flow.cipher->is_private()};
+                      .sealed = flow.encoding.is_private()};
     // The client's socket is read as fast as the line drains. Else the client would wait for its
     // answer long after its last byte, and give up.
     std::shared_ptr<Event> sent;
@@ -205,8 +231,8 @@ Task<Result<uint64_t>> pump(Runtime& runtime, MemoryBudget& memory, Blocks& bloc
     block = ReadBlock();
     if (last) break;
     if (sent) co_await sent->wait();
-    CO_TRY(block,
-           co_await next_block(runtime, memory, body, block_bytes, size, flow.cipher.has_value()));
+    CO_TRY(block, co_await next_block(runtime, memory, body, block_bytes, size,
+                                      flow.encoding.changes_bytes()));
   }
   co_return size;
 }
@@ -230,7 +256,11 @@ std::vector<Attachment> name_body(StoredBody stored, const VersionId& version,
   if (stored.extents.empty())
     attachments.push_back(
         {version, std::string(kInlineSuffix), Blob::own(std::move(stored.inline_body))});
-  for (rows::Extent& extent : stored.extents) *head.add_extents() = std::move(extent);
+  head.set_saved_bytes(stored.compressed_bytes > 0 ? stored.size - stored.compressed_bytes : 0);
+  for (rows::Extent& extent : stored.extents) {
+    head.set_saved_bytes(head.saved_bytes() + saved_bytes(extent));
+    *head.add_extents() = std::move(extent);
+  }
   return attachments;
 }
 
@@ -260,11 +290,13 @@ Task<Result<StoredBody>> BodyWriter::store(const OpenBucket& at, std::string key
                                            std::optional<NodeId> holder, bool may_carry) {
   StoredBody stored;
   BodyToSeal seal;
-  std::optional<BodyCipher> cipher;
+  Encoding encoding;
+  // With SSE-C the cluster is not to learn anything about the content, such as how it compresses.
+  encoding.compresses = at->compresses && (!by || by->client_key.empty());
   if (by) {
     CO_TRY(seal, co_await encryption_.keys->make(std::string(version.view()), encryption_.cipher,
                                                  *by, step(runtime_.clock, deadline)));
-    cipher.emplace(seal.key.cipher, seal.key.key, seal.key.is_private);
+    encoding.cipher.emplace(seal.key.cipher, seal.key.key, seal.key.is_private);
   }
   if (body.declared_bytes() > static_cast<int64_t>(kPutBytesMax)) {
     co_return fail(ErrorCode::kEntityTooLarge, "the request body is larger than 5 GiB");
@@ -274,7 +306,7 @@ Task<Result<StoredBody>> BodyWriter::store(const OpenBucket& at, std::string key
   if (body.declared_bytes() < 0 || body.declared_bytes() > static_cast<int64_t>(block_bytes))
     body.limit_read_ahead(blocks_.is_paced(at->space.partition(key)));
   CO_TRY(ReadBlock first,
-         co_await next_block(runtime_, memory_, body, block_bytes, 0, by.has_value()));
+         co_await next_block(runtime_, memory_, body, block_bytes, 0, encoding.changes_bytes()));
   const PartitionId home = at->space.partition(key);
   if (first.bytes.size() <= kInlineBytesMax || (may_carry && carries(home, first.bytes.size()))) {
     CO_TRY(Blob end, co_await body.next(1));
@@ -282,8 +314,8 @@ Task<Result<StoredBody>> BodyWriter::store(const OpenBucket& at, std::string key
     CO_TRY(stored.digests, co_await body.finish());
     stored.size = first.bytes.size();
     co_await next_stage();
-    Blob kept = co_await sealed(runtime_.cpu, cipher, std::move(first.bytes), 0);
-    stored.inline_body = std::string(kept.view());
+    const EncodedBlock kept = co_await encode(runtime_.cpu, encoding, std::move(first.bytes), 0, 0);
+    stored.inline_body = kept.bytes.view(), stored.compressed_bytes = kept.compressed_bytes;
     const auto layout = topology_.layout();
     const bool stays_in_lmdb =
         layout->level < kMovedBodiesLevel || replica_sets(*layout, home).has_arbiter();
@@ -297,16 +329,18 @@ Task<Result<StoredBody>> BodyWriter::store(const OpenBucket& at, std::string key
     co_return stored;
   }
   BlockOwner owner{at->id, std::move(key), part};
+  rows::Extent extent;
   if (holder && first.bytes.size() <= kPendingBlockBytesMax && !scope_.stop_requested()) {
     stored.size = first.bytes.size();
     stored.pending = std::make_shared<PendingBlock>();
-    scope_.spawn(put_pending(runtime_, blocks_, cipher, {home, {version, 0}}, std::move(owner),
+    scope_.spawn(put_pending(runtime_, blocks_, encoding, {home, {version, 0}}, std::move(owner),
                              std::move(first), *holder, stored.pending));
     CO_TRY(stored.digests, co_await body.finish());
     co_await stored.pending->row_may_follow.wait();
+    if (const uint32_t bytes = stored.pending->compressed_bytes) extent.add_compressed_bytes(bytes);
   } else {
     Flow flow(at->space.available);
-    flow.cipher = cipher;
+    flow.encoding = encoding;
     auto pumped = co_await pump(runtime_, memory_, blocks_, flow, home, version, std::move(owner),
                                 body, block_bytes, std::move(first));
     // The digests are finished while the last blocks travel.
@@ -319,8 +353,10 @@ Task<Result<StoredBody>> BodyWriter::store(const OpenBucket& at, std::string key
     CO_TRY(stored.size, std::move(pumped));
     CO_TRY_STATUS(std::move(flow.failed));
     CO_TRY(stored.digests, std::move(digests));
+    extent.mutable_compressed_bytes()->Add(flow.compressed_bytes.begin(),
+                                           flow.compressed_bytes.end());
   }
-  rows::Extent extent;
+  if (!extent.compressed_bytes().empty()) extent.set_body_size(stored.size);
   extent.set_version(std::string(version.view()));
   extent.set_home(home);
   extent.set_block_bytes(static_cast<uint32_t>(block_bytes));

@@ -32,6 +32,7 @@ struct StoredBody {
   uint64_t size = 0;
   std::string inline_body;                    // used when extents is empty
   std::optional<rows::CipherMessage> cipher;  // of the inline body
+  uint32_t compressed_bytes = 0;              // likewise; 0: it is not compressed
   bool may_have_tail = false;                 // the cluster's level allows HeadRow.inline_tail
   std::vector<rows::Extent> extents;
   BodyDigests digests;
@@ -55,9 +56,9 @@ class BodyWriter {
         topology_(topology) {}
 
   // `part`: its number in an upload; 0: it is a whole object. `by` seals the body's key; nullopt:
-  // it is stored as it is. With a `holder` (SiteShortcuts::holder), a small body may be
-  // left pending. With `may_carry`, one of up to 64 KiB may be inline. `version` is never used
-  // again after an error, since its blocks are dropped.
+  // it is not encrypted. The bucket says whether it is compressed. With a `holder`
+  // (SiteShortcuts::holder), a small body may be left pending. With `may_carry`, one of up to 64
+  // KiB may be inline. `version` is never used again after an error, since its blocks are dropped.
   Task<Result<StoredBody>> store(const OpenBucket& at, std::string key, VersionId version,
                                  uint32_t part, std::optional<SealedBy> by, BodySource& body,
                                  TimePoint deadline, std::optional<NodeId> holder = std::nullopt,

@@ -4,7 +4,9 @@
 
 #include "base/core/check.h"
 #include "base/core/limits.h"
+#include "base/core/seeded_bug.h"
 #include "store/objects/model/checksum.h"
+#include "store/objects/model/stored_size.h"
 #include "store/objects/tables/keys.h"
 
 namespace covey {
@@ -42,7 +44,7 @@ Result<Checksum> checksum_of_parts(const std::vector<rows::ManifestPart>& parts,
 
 namespace {
 
-// A head is below 4 KiB: what it holds itself must be few runs and no bytes.
+// A head is small: what it holds itself must be few runs and no bytes.
 bool fits_head(const std::vector<rows::ManifestPart>& parts) {
   size_t extents = 0;
   for (const auto& part : parts) {
@@ -54,10 +56,23 @@ bool fits_head(const std::vector<rows::ManifestPart>& parts) {
   return extents <= kHeadExtentsMax;
 }
 
+// Leaves `piece`, which was cut from `whole`, the compressed sizes of its own blocks.
+void keep_used_sizes(const rows::Extent& whole, rows::Extent& piece) {
+  if (whole.compressed_bytes().empty() || SEEDED_BUG("compression-sizes-uncut")) return;
+  piece.clear_compressed_bytes();
+  const uint64_t last = (piece.offset() + piece.size() - 1) / piece.block_bytes();
+  for (uint64_t block = first_block(piece); block <= last; ++block)
+    piece.add_compressed_bytes(compressed_bytes(whole, block));
+}
+
 }  // namespace
 
 std::vector<Attachment> place_parts(const std::vector<rows::ManifestPart>& parts, bool multipart,
                                     rows::HeadRow& head) {
+  uint64_t saved = 0;
+  for (const auto& part : parts)
+    for (const auto& extent : part.extents()) saved += saved_bytes(extent);
+  head.set_saved_bytes(saved);
   if (!multipart && fits_head(parts)) {
     for (const auto& part : parts) {
       for (const auto& extent : part.extents()) *head.add_extents() = extent;
@@ -92,6 +107,15 @@ std::vector<Attachment> place_parts(const std::vector<rows::ManifestPart>& parts
   return rows;
 }
 
+rows::Extent inline_extent(std::string stored, uint64_t size, uint32_t compressed_bytes) {
+  rows::Extent extent;
+  extent.set_inline_body(std::move(stored));
+  extent.set_size(size);
+  if (compressed_bytes > 0)
+    extent.add_compressed_bytes(compressed_bytes), extent.set_body_size(size);
+  return extent;
+}
+
 std::vector<rows::Extent> cut_extents(const std::vector<rows::Extent>& extents, uint64_t first,
                                       uint64_t length) {
   std::vector<rows::Extent> cut;
@@ -100,12 +124,14 @@ std::vector<rows::Extent> cut_extents(const std::vector<rows::Extent>& extents, 
     uint64_t begin = std::max(at, first), end = std::min(at + extent.size(), first + length);
     if (begin < end) {
       rows::Extent piece = extent;
-      if (!extent.inline_body().empty() && !extent.has_cipher()) {
+      if (!extent.inline_body().empty() && !extent.has_cipher() &&
+          extent.compressed_bytes().empty()) {
         piece.set_inline_body(extent.inline_body().substr(begin - at, end - begin));
       } else {
         piece.set_offset(extent.offset() + (begin - at));
       }
       piece.set_size(end - begin);
+      if (extent.block_bytes() > 0) keep_used_sizes(extent, piece);
       cut.push_back(std::move(piece));
     }
     at += extent.size();

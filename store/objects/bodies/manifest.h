@@ -30,12 +30,16 @@ Result<Checksum> checksum_of_parts(const std::vector<rows::ManifestPart>& parts,
                                    const std::string& algorithm, bool full_object);
 
 // Puts `parts` (in order) into `head`: as extents when they are few and small, else as manifest
-// chunks returned for put_attachments. Sets chunk_offset, chunk_part. REQUIRES: it has none yet.
+// chunks returned for put_attachments. Sets chunk_offset, chunk_part and saved_bytes. REQUIRES: it
+// has no chunks yet.
 std::vector<Attachment> place_parts(const std::vector<rows::ManifestPart>& parts, bool multipart,
                                     rows::HeadRow& head);
 
-// The bytes [first, first + length) of the parts: their extents cut to fit. An encrypted inline
-// body stays whole, and the extent's offset counts in it.
+// An extent that contains a whole body of `size` plain bytes. The caller adds its cipher.
+rows::Extent inline_extent(std::string stored, uint64_t size, uint32_t compressed_bytes);
+
+// The bytes [first, first + length) of the parts: their extents cut to fit. An encrypted or
+// compressed inline body stays whole, and the extent's offset counts in it.
 std::vector<rows::Extent> cut_extents(const std::vector<rows::Extent>& extents, uint64_t first,
                                       uint64_t length);
 
@@ -69,6 +73,11 @@ struct BodyAt {
 std::unique_ptr<BodyReader> open_body_reader(Runtime runtime, Scope& scope, MemoryShare& memory,
                                              Registers& registers, Blocks& blocks,
                                              EncryptionKeys* keys, BodyAt body);
+
+// The `size` plain bytes of an inline body. `cipher`: nullptr if it is not encrypted.
+// `compressed_bytes`: 0 if it is not compressed. Errors: kCorrupt.
+Result<Blob> decode_inline(Blob stored, const BodyCipher* cipher, uint64_t size,
+                           uint32_t compressed_bytes);
 
 // A body that is in memory already.
 std::unique_ptr<BodyReader> memory_body_reader(Blob body);

@@ -2,18 +2,26 @@
 
 #include <chrono>
 
+#include "store/objects/bodies/compressed_block.h"
 #include "store/objects/bodies/manifest.h"
 #include "store/objects/buckets/bucket_rows.h"
 #include "store/objects/buckets/directory.h"
 #include "store/objects/buckets/step.h"
 #include "store/objects/encryption/object_encryption.h"
 #include "store/objects/heads/heads.h"
+#include "store/objects/model/stored_size.h"
 
 namespace covey {
 
 // Whether the object still stands, when a piece of its body is missing.
 static constexpr Duration kLookAgainWithin = std::chrono::seconds(4);
 static constexpr Duration kInlineMemoryWait = std::chrono::seconds(20);
+
+// Of an inline body, if it is encrypted.
+static uint64_t tag_bytes_of(const rows::HeadRow& head) {
+  return head.saved_bytes() > 0 ? compressed_tag_bytes(head.size())
+                                : sealed_bytes(head.size()) - head.size();
+}
 
 ObjectData::Source ObjectData::source_of(const HeadAt& head) {
   return {head.at, head.key, head.asked_version, head.row.version(), head.epoch};
@@ -60,13 +68,14 @@ class ObjectData::SourceReader : public BodyReader {
 };
 
 Task<Status> ObjectData::load_inline_body(HeadAt& head, TimePoint deadline) {
-  const uint64_t size = head.row.has_cipher() ? sealed_bytes(head.row.size()) : head.row.size();
+  const uint64_t size =
+      stored_size(head.row) + (head.row.has_cipher() ? tag_bytes_of(head.row) : 0);
   if (!head.inline_body) {  // the replica that answered has the head but not yet the body
     auto version = VersionId::from_bytes(head.row.version()).value_or(VersionId{});
     auto read = co_await rows_.of(head.at).read_attachment(
         head.partition, version, std::string(kInlineSuffix), step(runtime_.clock, deadline));
     // As with any block, a quorum may lack a moved body that another replica has.
-    if (read.is(ErrorCode::kNotFound) && head.row.size() > kRowBodyBytesMax) {
+    if (read.is(ErrorCode::kNotFound) && stored_size(head.row) > kRowBodyBytesMax) {
       const auto stored = static_cast<uint32_t>(size - head.row.inline_tail().size());
       const Result<Blob> block = co_await blocks_.get(head.partition, {version, 0}, 0, stored,
                                                       step(runtime_.clock, deadline));
@@ -105,13 +114,16 @@ Task<Result<std::unique_ptr<BodyReader>>> ObjectData::take_body(HeadAt& head, ui
       }
     }
     CO_TRY_STATUS(co_await load_inline_body(head, runtime_.clock.after(kLookAgainWithin)));
-    Blob body = Blob::own(std::move(*head.inline_body));
+    std::optional<BodyCipher> cipher;
     if (head.row.has_cipher()) {
       CO_TRY(BodyKey key,
              co_await encryption_.keys->open(head.row.cipher(), head.row.version(), head.client_key,
                                              runtime_.clock.after(kLookAgainWithin)));
-      CO_TRY(body, BodyCipher(key.cipher, key.key).open(body.view(), 0));
+      cipher.emplace(key.cipher, key.key);
     }
+    CO_TRY(Blob body,
+           decode_inline(Blob::own(std::move(*head.inline_body)), cipher ? &*cipher : nullptr,
+                         head.row.size(), inline_compressed_bytes(head.row)));
     if (lease) body = leased(std::move(body), std::move(*lease));
     co_return memory_body_reader(body.slice(first, length));
   }

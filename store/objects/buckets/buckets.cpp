@@ -44,6 +44,7 @@ Task<Result<BucketRef>> Buckets::create(NewBucket bucket, TimePoint deadline) {
   row.set_region(bucket.region);
   row.set_index_shards(kIndexShardsDefault);
   row.set_available(bucket.consistency == Consistency::kAvailable);
+  if (layout->compresses) bucket.settings.try_emplace(kCompressionSetting, "on");
   for (const auto& [setting, value] : bucket.settings) (*row.mutable_settings())[setting] = value;
   Mutation mutation = new_mutation(runtime_.rng, kConditional + sorted_bytes(want));
   RegisterKey key = bucket_key(name, partitions);

@@ -14,7 +14,8 @@ struct PendingBlock {
   bool sent = false;                       // its last piece has left this site
   Event row_may_follow;                    // both in time, or `ended`
   Event ended;
-  Status outcome;  // of Blocks::put
+  uint32_t compressed_bytes = 0;  // as in the extent; known before `row_may_follow`
+  Status outcome;                 // of Blocks::put
 };
 
 }  // namespace covey

@@ -5,6 +5,7 @@
 #include "store/objects/bodies/reader_source.h"
 #include "store/objects/heads/heads.h"
 #include "store/objects/model/checksum.h"
+#include "store/objects/model/stored_size.h"
 
 namespace covey {
 
@@ -52,9 +53,8 @@ Task<Result<std::vector<rows::ManifestPart>>> CopySources::parts(HeadAt& source,
     part.set_size(source.row.size());
     part.set_etag(source.row.etag());
     if (source.row.size() > 0) {
-      rows::Extent& extent = *part.add_extents();
-      extent.set_inline_body(*source.inline_body);
-      extent.set_size(source.row.size());
+      rows::Extent& extent = *part.add_extents() = inline_extent(
+          *source.inline_body, source.row.size(), inline_compressed_bytes(source.row));
       if (source.row.has_cipher()) {
         extent.set_version(source.row.version());
         *extent.mutable_cipher() = source.row.cipher();

@@ -44,9 +44,11 @@ void set_checksum(rows::HeadRow& row, const Checksum& checksum) {
   if (!checksum.algorithm.empty()) *row.mutable_checksum() = to_row(checksum);
 }
 
-// Whether bytes that are kept like `from` can be those of an object that is kept like `to`, with
-// nothing but the keys of their bodies sealed anew.
-bool may_share(const Encryption& from, const Encryption& to) {
+// Whether the source's stored bytes can be those of an object that is kept like `to`, with nothing
+// but the keys of their bodies sealed anew.
+bool may_share(const rows::HeadRow& source, const Encryption& to) {
+  if (to.kind == Encryption::Kind::kClient && source.saved_bytes() > 0) return false;
+  const Encryption from = from_message(source.encryption());
   auto is_plain = [](const Encryption& one) { return one.kind == Encryption::Kind::kNone; };
   return is_plain(from) == is_plain(to) && hides_etag(from) == hides_etag(to);
 }
@@ -55,7 +57,7 @@ bool may_share(const Encryption& from, const Encryption& to) {
 bool shares_blocks(const BucketState& to, const rows::HeadRow& source,
                    const Encryption& encryption) {
   return !to.space.available && !source.inline_body() && !source.far() &&
-         may_share(from_message(source.encryption()), encryption);
+         may_share(source, encryption);
 }
 
 // Else the source's body may have to be read.
@@ -63,6 +65,19 @@ bool keeps_checksum(const rows::HeadRow& source, const CopyRequest& request) {
   const std::string& wanted = request.checksum_algorithm;
   return !source.checksum().composite() &&
          (wanted.empty() || wanted == source.checksum().algorithm());
+}
+
+// A part that names the bytes [first, first + length) of `parts`.
+rows::ManifestPart part_of_range(const std::vector<rows::ManifestPart>& parts, uint64_t first,
+                                 uint64_t length) {
+  std::vector<rows::Extent> extents;
+  for (const rows::ManifestPart& part : parts)
+    extents.insert(extents.end(), part.extents().begin(), part.extents().end());
+  rows::ManifestPart range;
+  range.set_size(length);
+  for (rows::Extent& extent : cut_extents(extents, first, length))
+    *range.add_extents() = std::move(extent);
+  return range;
 }
 
 // The source's head without its body, as the request wants it.
@@ -260,9 +275,17 @@ Task<Result<PartInfo>> ObjectCopier::copy_part(CopyPartRequest request, TimePoin
     const bool is_large_inline = source.row.extents().empty() &&
                                  source.row.size() > kInlineBytesMax &&
                                  source.row.size() <= kCarriedBytesMax;
-    if (upload.at->space.available || source.row.far() || is_large_inline ||
-        !may_share(from, encryption)) {
-      VersionId version = runtime_.rng.id<VersionId>();
+    const bool may_refer = !upload.at->space.available && !source.row.far() && !is_large_inline &&
+                           may_share(source.row, encryption);
+    rows::ManifestPart shared;
+    if (may_refer) {
+      CO_TRY(const std::vector<rows::ManifestPart> parts,
+             co_await sources_.parts(source, deadline));
+      shared = part_of_range(parts, first, length);
+    }
+    const VersionId version = runtime_.rng.id<VersionId>();
+    // A range of hundreds of parts has more extents than a row can name, so its bytes are copied.
+    if (!may_refer || shared.ByteSizeLong() > kRowBytesMax / 2) {
       CO_TRY(std::unique_ptr<BodySource> body,
              co_await sources_.body(source, first, length, algorithm));
       CO_TRY(StoredBody stored, co_await bodies_.store(upload.at, request.to.key, version,
@@ -274,23 +297,11 @@ Task<Result<PartInfo>> ObjectCopier::copy_part(CopyPartRequest request, TimePoin
       made.encryption = encryption;
       co_return made;
     }
-    CO_TRY(std::vector<rows::ManifestPart> parts, co_await sources_.parts(source, deadline));
-    std::vector<rows::Extent> extents;
-    for (auto& part : parts)
-      extents.insert(extents.end(), part.extents().begin(), part.extents().end());
-    VersionId version = runtime_.rng.id<VersionId>();
     rows::PartRow row;
     row.set_version(std::string(version.view()));
-    rows::ManifestPart& part = *row.mutable_part();
+    rows::ManifestPart& part = *row.mutable_part() = std::move(shared);
     part.set_number(request.to.number);
-    part.set_size(length);
     part.set_modified_ms(runtime_.clock.wall_now().ms);
-    for (rows::Extent& extent : cut_extents(extents, first, length))
-      *part.add_extents() = std::move(extent);
-    if (part.ByteSizeLong() > kRowBytesMax / 2) {
-      co_return fail(ErrorCode::kNotImplemented,
-                     "the source range spans too many parts; copy it in smaller ranges");
-    }
     // They are of the part's own bytes, which are read once, locally where possible.
     CO_TRY(BodyDigests digests, co_await sources_.digests(source, first, length, algorithm));
     part.set_etag(digests.etag);

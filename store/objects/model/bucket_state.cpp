@@ -124,6 +124,7 @@ void parse_settings(BucketState& bucket) {
     bucket.policy = std::make_shared<const Policy>(Policy::stored(policy));
   bucket.quota = parse_quota(setting("quota"));
   bucket.storage_class = setting(kStorageClassSetting);
+  bucket.compresses = setting(kCompressionSetting) == "on";
   bucket.stale_reads = !setting(kStaleReadsSetting).empty();
   bucket.notifies = !setting(kNotificationSetting).empty();
   const std::string_view watched = setting(kWatchedSetting);

@@ -74,6 +74,9 @@ inline constexpr uint64_t kKeepRemovedMsMax = 100 * 365 * 86'400'000ull;
 inline constexpr const char* kStorageClassSetting = "storage-class";
 // "1": a site that is cut off reads its own copy. S3 clients do not see it.
 inline constexpr const char* kStaleReadsSetting = "stale-reads";
+// "on": new bodies are compressed. "off" differs from no setting only while the bucket is created.
+// S3 clients do not see it.
+inline constexpr const char* kCompressionSetting = "compression";
 // The settings for imports (features/import/core). S3 clients see neither.
 inline constexpr const char* kImportSetting = "import";      // a BucketImport
 inline constexpr const char* kImportedSetting = "imported";  // "1": an import has made the bucket
@@ -124,6 +127,7 @@ struct BucketState {
   bool linked = false;        // that, or kLinkedSetting
   Duration keep_removed{0};
   bool stale_reads = false;  // it has kStaleReadsSetting
+  bool compresses = false;   // from kCompressionSetting
   BucketImport import;
   bool imported = false;     // it has kImportedSetting
   bool has_old_ids = false;  // that, or kLinkedSetting: versions may have the ids of another store

@@ -11,6 +11,7 @@
 #include "base/core/seeded_bug.h"
 #include "proto/protocol.h"
 #include "store/objects/bodies/manifest.h"
+#include "store/objects/model/stored_size.h"
 #include "store/objects/tables/find_version.h"
 #include "store/objects/tables/garbage_keys.h"
 #include "store/objects/tables/keys.h"
@@ -155,7 +156,7 @@ Task<Status> Reclaimer::settle(Garbage garbage) {
             for (const auto& extent : part.extents()) extents.push_back(extent);
           }
         }
-        if (head.inline_body() && head.size() > kRowBodyBytesMax &&
+        if (head.inline_body() && stored_size(head) > kRowBodyBytesMax &&
             topology_.layout()->level >= kMovedBodiesLevel) {
           rows::Extent& moved = extents.emplace_back();
           moved.set_version(version), moved.set_home(garbage.row.partition());

@@ -2,6 +2,7 @@
 
 #include "store/merged/row.h"
 #include "store/meta/table_traits.h"
+#include "store/objects/model/stored_size.h"
 #include "store/objects/tables/keys.h"
 
 namespace covey {
@@ -21,7 +22,8 @@ void add_head(std::string_view row, bool stands, NamedData& named) {
   named.extents.insert(named.extents.end(), head.extents().begin(), head.extents().end());
   auto version = VersionId::from_bytes(head.version());
   size_t chunks = stands ? static_cast<size_t>(head.chunk_offset_size()) : 0;
-  if (version) named.objects.push_back({*version, chunks, head.inline_body() ? head.size() : 0});
+  if (version)
+    named.objects.push_back({*version, chunks, head.inline_body() ? stored_size(head) : 0});
 }
 
 void add_part(std::string_view row, NamedData& named) {

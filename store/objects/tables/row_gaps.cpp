@@ -70,6 +70,7 @@ void add_of_extent(const WireField& field, Gaps& gaps) {
     case rows::Extent::kVersionFieldNumber:
       return gaps.push_back({GapKind::kRepeated, field.value});
     case rows::Extent::kBlockBytesFieldNumber: return;
+    case rows::Extent::kCompressedBytesFieldNumber: return add_variable(field.whole, gaps);
     case rows::Extent::kCipherFieldNumber: return add_fields(field.value, gaps, add_of_cipher);
     default: return add_fixed(field, gaps);
   }
@@ -93,6 +94,7 @@ void add_of_head(const WireField& field, Gaps& gaps) {
     case Head::kStorageClassFieldNumber:
     case Head::kInlineBodyFieldNumber: return;
     case Head::kSizeFieldNumber:
+    case Head::kSavedBytesFieldNumber:
     case Head::kModifiedMsFieldNumber: return add_fixed(field, gaps);
     case Head::kVersionFieldNumber: return gaps.push_back({GapKind::kRepeated, field.value});
     case Head::kEtagFieldNumber: return add_etag(field.value, gaps);

@@ -142,8 +142,8 @@ namespace {
 // else is looked at, so its head is not decoded.
 struct HeadFields {
   std::string_view version, replaced;
-  uint64_t order = 0, size = 0;
-  bool inline_body = false;
+  uint64_t order = 0, size = 0, saved_bytes = 0;
+  bool inline_body = false, deletion = false;
   bool has_blocks = false;  // extents, or a manifest
   bool has_owed = false;
 };
@@ -159,6 +159,8 @@ std::optional<HeadFields> read_fields(std::string_view row) {
       case Head::kVersionFieldNumber: fields.version = r.bytes(); continue;
       case Head::kReplacedFieldNumber: fields.replaced = r.bytes(); continue;
       case Head::kSizeFieldNumber: fields.size = r.varint(); continue;
+      case Head::kSavedBytesFieldNumber: fields.saved_bytes = r.varint(); continue;
+      case Head::kDeletionFieldNumber: fields.deletion = r.varint() != 0; continue;
       case Head::kOrderFieldNumber: fields.order = r.varint(); continue;
       case Head::kInlineBodyFieldNumber: fields.inline_body = r.varint() != 0; continue;
       case Head::kExtentsFieldNumber:
@@ -176,7 +178,7 @@ std::optional<HeadFields> read_fields(std::string_view row) {
 std::vector<VersionId> HeadTable::brings(std::string_view row) const {
   const auto fields = read_fields(row);
   if (!fields) return {};
-  if (fields->inline_body && fields->size > kRowBodyBytesMax)
+  if (fields->inline_body && fields->size - fields->saved_bytes > kRowBodyBytesMax)
     return {VersionId::from_bytes(fields->version).value_or(VersionId{})};
   if (!fields->has_blocks) return {};
   auto head = parse<rows::HeadRow>(row, "object metadata");
@@ -394,30 +396,13 @@ std::vector<std::pair<VersionId, std::string>> HeadTable::attachments(std::strin
   return attachments_of(*head);
 }
 
-namespace {
-
-// Every write of an object asks for this, and the size is one of the first members: the rest is not
-// parsed. Members that are 0 are left out: only empty objects and delete markers are read whole.
-Usage usage_in(std::string_view head_row) {
-  constexpr uint64_t kSize = rows::HeadRow::kSizeFieldNumber << 3 | kVarint;
-  constexpr uint64_t kDeletion = rows::HeadRow::kDeletionFieldNumber << 3 | kVarint;
-  Usage usage{.objects = 1};
-  Reader r(head_row);
-  while (r.ok() && !r.rest().empty()) {
-    const uint64_t tag = r.varint();
-    if (tag == kSize) {
-      usage.bytes = static_cast<int64_t>(r.varint());
-      return usage;
-    }
-    if (tag == kDeletion) return {};
-    if (!skip_field(r, tag)) return usage;
-  }
-  return usage;
+Usage HeadTable::usage(std::string_view row) const {
+  const HeadFields head = read_fields(row).value_or(HeadFields());
+  if (head.deletion) return {};
+  return {.objects = 1,
+          .bytes = static_cast<int64_t>(head.size),
+          .saved_bytes = static_cast<int64_t>(head.saved_bytes)};
 }
-
-}  // namespace
-
-Usage HeadTable::usage(std::string_view row) const { return usage_in(row); }
 
 // On a full disk an upload may end, or return from a failed completion so that it can be aborted.
 void UploadTable::on_replace(const RegisterKey&, ReplacedRow,

@@ -244,7 +244,8 @@ std::optional<std::pair<TableId, std::string>> VersionTable::head_of(std::string
 Usage VersionTable::usage(std::string_view row) const {
   auto version = parse_head(row);
   if (!version || version->restored()) return {};
-  return {.bytes = static_cast<int64_t>(version->size())};
+  return {.bytes = static_cast<int64_t>(version->size()),
+          .saved_bytes = static_cast<int64_t>(version->saved_bytes())};
 }
 
 }  // namespace covey

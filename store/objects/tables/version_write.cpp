@@ -140,6 +140,7 @@ void take_body(rows::HeadRow& row, const rows::HeadRow& from) {
   if (from.has_encryption()) *row.mutable_encryption() = from.encryption();
   row.set_version(from.version()), row.set_parts(from.parts());
   row.set_inline_body(from.inline_body()), row.set_inline_tail(from.inline_tail());
+  row.set_saved_bytes(from.saved_bytes());
   row.set_far(from.far()), row.set_far_encrypted(from.far_encrypted());
 }
 

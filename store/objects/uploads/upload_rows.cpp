@@ -58,9 +58,8 @@ rows::PartRow part_row(uint32_t number, VersionId version, StoredBody stored) {
   row.set_crc64nvme(stored.digests.crc64nvme);
   for (rows::Extent& extent : stored.extents) *part.add_extents() = std::move(extent);
   if (stored.extents.empty() && stored.size > 0) {
-    rows::Extent& extent = *part.add_extents();
-    extent.set_inline_body(std::move(stored.inline_body));
-    extent.set_size(stored.size);
+    rows::Extent& extent = *part.add_extents() =
+        inline_extent(std::move(stored.inline_body), stored.size, stored.compressed_bytes);
     if (stored.cipher) {
       extent.set_version(row.version());
       *extent.mutable_cipher() = std::move(*stored.cipher);

@@ -13,7 +13,13 @@ namespace {
 
 constexpr size_t kPieceBytes = 300'000;  // no multiple of a block
 
+constexpr uint64_t kStretchWords = 90'001;  // no multiple of a frame
+
 uint64_t word(const Chunk& chunk, uint64_t index) {
+  // Two stretches of three repeat their words, so that one body has blocks and frames that compress
+  // and others that do not.
+  const uint64_t stretch = static_cast<uint64_t>(chunk.write) + index / kStretchWords;
+  if (stretch % 3 != 0) index -= index % (stretch % 3 == 1 ? 3 : 24);
   uint64_t z = static_cast<uint64_t>(chunk.write) * 0x9e3779b97f4a7c15ull +
                chunk.part * 0x10001ull + index * 0xd1342543de82ef95ull + 1;
   z = (z ^ (z >> 29)) * 0xbf58476d1ce4e5b9ull;

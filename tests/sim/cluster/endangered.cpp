@@ -12,6 +12,7 @@
 #include "store/block/block_rows.h"
 #include "store/meta/keyspace.h"
 #include "store/objects/bodies/manifest.h"
+#include "store/objects/model/stored_size.h"
 #include "store/objects/tables/keys.h"
 #include "store/register/entry.h"
 #include "tests/sim/cluster/disks.h"
@@ -91,7 +92,7 @@ class Look {
         complain(fmt::format("n{} gave up the data of an object that stands", node->number));
     }
     if (head.inline_body()) look_for_attachment(*version, std::string(kInlineSuffix));
-    if (head.inline_body() && head.size() > kRowBodyBytesMax)
+    if (head.inline_body() && stored_size(head) > kRowBodyBytesMax)
       blocks_.insert({partition_, {*version, 0}});
     for (int i = 0; i < head.chunk_offset_size(); ++i) {
       std::string suffix = manifest_suffix(head, static_cast<uint32_t>(i));

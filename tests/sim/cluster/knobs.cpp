@@ -312,6 +312,7 @@ Knobs Knobs::draw(uint64_t seed, const std::string& only) {
   loses_data |= std::any_of(knobs.faults.begin(), knobs.faults.end(), is_silent);
   knobs.available = SimRng(seed).split("available").chance(0.5) && !loses_data;
   knobs.encrypt = SimRng(seed).split("encrypt").chance(0.6) || only == "encrypt";
+  knobs.compresses = SimRng(seed).split("compression").chance(0.4);
   knobs.versions = SimRng(seed).split("versions").chance(0.4) || only == "versions";
   knobs.restore = SimRng(seed).split("restore").chance(0.15);
   knobs.peers = SimRng(seed).split("peers").chance(0.15);
@@ -415,6 +416,7 @@ std::string Knobs::describe() const {
   if (seek_max > Duration(0)) text += ", cold rows";
   if (large_from) text += fmt::format(", change logs from size {}", *large_from);
   if (sync_turn) text += fmt::format(", pages of {} rows", sync_sizes.page_rows);
+  if (compresses) text += ", compressed";
   if (restore) text += ", a restore";
   if (peers) text += ", listed peers";
   if (nat) text += ", two behind NAT";

@@ -150,6 +150,7 @@ struct Knobs {
   bool begins_tolerant = false;  // from before the load
   bool local_reads = false;      // clients read several times in a row, under leases
   bool stale_reads = false;      // their bucket allows them
+  bool compresses = false;       // all buckets compress new objects
   // ---- the load
   size_t clients = 3;
   size_t operations = 12;  // of each client

@@ -8,6 +8,7 @@
 #include "proto/rows.pb.h"
 #include "store/block/block_rows.h"
 #include "store/erasure/service.h"
+#include "store/objects/model/stored_size.h"
 #include "store/objects/tables/keys.h"
 #include "store/register/entry.h"
 #include "store/sync/partition_walk.h"
@@ -94,7 +95,7 @@ class Placement {
         node.now()->storage().erasure().classes().profile_of(head.storage_class());
     const bool is_moved = node.now()->storage().blocks().service().segments().index().has_record(
         {partition_, {*version, 0}});
-    const bool is_needed = keeps_blocks(node, partition_) || head.size() <= kInlineBytesMax;
+    const bool is_needed = keeps_blocks(node, partition_) || stored_size(head) <= kInlineBytesMax;
     if (head.inline_body() && is_needed && !is_moved)
       look_for(node, VersionId{*version}, std::string(kInlineSuffix));
     for (int i = 0; i < head.chunk_offset_size(); ++i) {

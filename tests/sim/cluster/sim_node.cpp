@@ -166,6 +166,7 @@ Task<Status> Incarnation::open_cluster() {
   options.has_seeds = !node_.config.seeds.empty() || !node_.founding_peers.empty();
   options.founding_peers = node_.founding_peers;
   options.partitions = node_.place.partitions;
+  options.compresses = node_.compresses;
   options.disk_waits = &disk_waits_;
   options.rows_within = node_.sync_turn.value_or(options.rows_within);
   if (node_.balances) options.balance_from_fill = 0;

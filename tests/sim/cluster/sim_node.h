@@ -175,6 +175,7 @@ class SimNode {
   // does that is resumed from a snapshot of its memory.
   std::optional<WriteBatch> resumed_marks;
   std::vector<std::string> founding_peers;  // as ClusterOptions has them
+  bool compresses = false;                  // likewise
   LinkSettings links;
   ImportSettings imports;
   Config config;

@@ -18,8 +18,9 @@ using Usages = std::map<BucketId, Usage>;
 std::string describe(const Usages& usages) {
   std::string text;
   for (const auto& [bucket, usage] : usages)
-    text += fmt::format(" {}: {} objects, {} bytes, {} uploads;", bucket.hex().substr(0, 8),
-                        usage.objects, usage.bytes, usage.uploads);
+    text +=
+        fmt::format(" {}: {} objects, {} bytes ({} saved), {} uploads;", bucket.hex().substr(0, 8),
+                    usage.objects, usage.bytes, usage.saved_bytes, usage.uploads);
   return text.empty() ? " nothing" : text;
 }
 
@@ -35,7 +36,8 @@ Usage usage_of(TableId table, std::string_view row) {
   if (is_heads(table) && head.ParseFromArray(row.data(), size)) {
     if (head.deletion() || head.restored()) return {};
     return {.objects = table == TableId::kVersions ? 0 : 1,
-            .bytes = static_cast<int64_t>(head.size())};
+            .bytes = static_cast<int64_t>(head.size()),
+            .saved_bytes = static_cast<int64_t>(head.saved_bytes())};
   }
   rows::UploadRow upload;
   if (!is_heads(table) && upload.ParseFromArray(row.data(), size) &&
@@ -101,6 +103,8 @@ Task<std::string> missized(std::shared_ptr<Incarnation> at, std::set<BucketId> w
   if (!sizes.silent.empty())
     co_return fmt::format("{} partitions told nothing", sizes.silent.size());
   for (const BucketId& id : without) sizes.buckets.erase(id);
+  // A listing does not show compression. miscounted() compares that with the rows.
+  for (auto& [id, usage] : sizes.buckets) usage.saved_bytes = 0;
   // The uploads of a deleted bucket stay until they expire.
   std::erase_if(sizes.buckets, [&](const auto& one) {
     const auto is_it = [&one](const BucketRef& bucket) { return bucket->id == one.first; };

@@ -102,6 +102,7 @@ World::World(uint64_t the_seed, const std::string& only, Trace::Print print)
     if (i >= knobs.nodes && knobs.has(Fault::kUpgrade)) nodes.back()->release = kSimNewestRelease;
     if (knobs.reclaim) nodes.back()->config.reclaim_delay = knobs.reclaim_delay;
     nodes.back()->fold_pace = knobs.fold_pace;
+    nodes.back()->compresses = knobs.compresses;
     nodes.back()->seek_max = knobs.seek_max;
     nodes.back()->on_blocked = [this](const std::string& row) { look_up_blocked(*this, row); };
     nodes.back()->journal_file_bytes = knobs.journal_file_bytes;

@@ -65,9 +65,10 @@ TEST_CASE("a joint quorum needs both sets, and any two quorums meet in both") {
 TEST_CASE("layout states survive their byte form") {
   for (bool joint : {false, true}) {
     LayoutState state = state_of(5, joint);
-    auto back = decode_layout_state(encode_layout_state(state));
-    REQUIRE(back);
-    EXPECT(*back == state);
+    for (const bool compresses : {false, true}) {
+      state.compresses = compresses;
+      EXPECT(decode_layout_state(encode_layout_state(state)).value() == state);
+    }
   }
 }
 
@@ -85,7 +86,7 @@ TEST_CASE("a state of before the levels is read; one of a later release says wha
   EXPECT(state->current.partitions() == 2);
 
   std::string later = encode_layout_state(*state);
-  later[0] = 10, later[1] = 3;
+  later[0] = 11, later[1] = 3;
   auto refused = decode_layout_state(later);
   REQUIRE(refused.is(ErrorCode::kNotImplemented));
   EXPECT(refused.error().message.find("level 3") != std::string::npos);

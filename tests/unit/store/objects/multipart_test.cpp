@@ -182,3 +182,20 @@ TEST_CASE_FIXTURE(UploadFixture, "a head written under a condition says so and w
   EXPECT(replaced.conditional());
   EXPECT(replaced.replaced() == before.version());
 }
+
+TEST_CASE_FIXTURE(UploadFixture, "a part is copied even if its row cannot name all its extents") {
+  // Each round appends an inline part, so that the next copy has one more extent with its bytes.
+  std::string bytes = sample(kPart);
+  REQUIRE(put("k", bytes).has_value());
+  for (int round = 0; round < 12; ++round) {
+    const UploadId id = start("k");
+    const CopyPartRequest whole{.to = {b, "k", id, 1}, .source_bucket = b, .source_key = "k"};
+    const auto copied = loop.run(store->uploads().copy_part(whole, later()));
+    REQUIRE(copied.has_value());
+    REQUIRE(part(id, 2, sample(4000), kB).has_value());
+    REQUIRE(complete(id, {named(1, copied->etag), named(2, kB)}).has_value());
+    bytes += sample(4000);
+  }
+  EXPECT((get("k").value() == bytes));
+  EXPECT(blocks.blocks.size() > kPart / kBlockBytes);
+}
