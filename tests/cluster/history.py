@@ -14,7 +14,7 @@ import time
 
 import porcupine
 from linearizable import ABSENT, CREATE, DELETE, GET, NOT_FOUND, OK, PUT, REFUSED, SWAP, UNKNOWN, Op, check
-from local import wait_until
+from local import noise, wait_until
 from plain import NOT_SENT, PlainClient, Reply
 
 KINDS = [GET, PUT, CREATE, SWAP, DELETE]
@@ -78,7 +78,7 @@ class Clients:
             body = b""
             if kind not in (GET, DELETE):
                 size = rng.choices(SIZES, SIZE_WEIGHTS)[0]
-                body = f"{key} of client {number}, turn {turn}. ".encode().ljust(size, b".")
+                body = noise(size, f"{key} of client {number}, turn {turn}. ".encode())
             if self.in_parts and kind in (PUT, CREATE) and rng.random() < self.in_parts:
                 op = self.one_in_parts(client, kind, key, body, number, two=rng.random() < TWO_PARTS)
             else:
@@ -102,7 +102,7 @@ class Clients:
 
     def one_in_parts(self, client, kind, key, body, number, two):
         """Only its Complete is an operation on the key; an upload that an answer ends before it does nothing."""
-        parts = [body.ljust(PART_BYTES, b"-"), body] if two else [body]
+        parts = [noise(PART_BYTES, body), body] if two else [body]
         upload = client.upload_parts(self.bucket, key, parts)
         op = Op(kind, key, self.now(), client=number, node=client.node)
         if isinstance(upload, Reply):
@@ -190,7 +190,7 @@ class Clients:
         tries = itertools.count()
 
         def write():
-            body = f"{key}, last write, try {next(tries)}. ".encode().ljust(size, b".") if size else b""
+            body = noise(size, f"{key}, last write, try {next(tries)}. ".encode()) if size else b""
             op = self.one(client, kind, key, "", body, 2000)
             return op if op.outcome == OK else None
         op = wait_until(f"{key} can be written", write)

@@ -1,5 +1,6 @@
 """A Covey cluster for one test file, started through deploy/local-cluster in a folder of its own."""
 import fcntl
+import functools
 import json
 import os
 import random
@@ -11,6 +12,7 @@ import subprocess
 import sys
 import tempfile
 import time
+import zlib
 from concurrent.futures import ThreadPoolExecutor
 
 import boto3
@@ -29,6 +31,18 @@ UPLOADS_TRIED = 4
 TRIED_BUCKET = "tried-by-the-tests"
 NO_DISK_WARNING = "disk_warning = 100"  # for tests that expect no warnings: the host's disk may be nearly full
 UNKNOWN_ERRORS = (botocore.exceptions.HTTPClientError, botocore.exceptions.ConnectionError)
+
+
+@functools.cache
+def random_mebibyte():
+    return random.Random(0).randbytes(1 << 20)
+
+
+def noise(size, start=b""):
+    """`start`, filled up to `size` with bytes that compression does not shrink. Equal arguments give equal bytes."""
+    at = zlib.crc32(start) % len(random_mebibyte())
+    missing = max(0, size - len(start))
+    return start + (random_mebibyte() * ((at + missing >> 20) + 1))[at:at + missing]
 
 
 def take_ports(within=PORTS):
@@ -279,10 +293,10 @@ class LocalCluster:
             for _ in range(UPLOADS_TRIED):
                 key = f"{random.randrange(1 << 32)}"
                 try:
-                    client.put_object(Bucket=TRIED_BUCKET, Key=key, Body=bytes(1 << 20))
+                    client.put_object(Bucket=TRIED_BUCKET, Key=key, Body=noise(1 << 20))
                 except client.exceptions.NoSuchBucket:
                     client.create_bucket(Bucket=TRIED_BUCKET)
-                    client.put_object(Bucket=TRIED_BUCKET, Key=key, Body=bytes(1 << 20))
+                    client.put_object(Bucket=TRIED_BUCKET, Key=key, Body=noise(1 << 20))
                 client.delete_object(Bucket=TRIED_BUCKET, Key=key)
         except (botocore.exceptions.ClientError, *UNKNOWN_ERRORS) as e:
             return str(e)

@@ -3,7 +3,7 @@ import os
 import subprocess
 
 import pytest
-from local import served, unwrapped, wait_until
+from local import noise, served, unwrapped, wait_until
 from test_full_metadata import check, fill, put_until_refused
 
 pytestmark = pytest.mark.long
@@ -58,7 +58,7 @@ def test_a_full_btrfs(new_cluster):
     node = os.path.join(made.dir, "node1")
     meta, journal = os.path.join(node, "meta"), os.path.join(node, "data", "metadata", "journal")
     for n in range(50):
-        served(client.put_object, Bucket="full", Key=f"early-{n}", Body=bytes([n]) * SIZE)
+        served(client.put_object, Bucket="full", Key=f"early-{n}", Body=noise(SIZE, bytes([n])))
     made.kill(1)
     forget_exemption(meta, "meta.mdb")
     forget_exemption(journal, "journal-")
@@ -74,7 +74,7 @@ def test_a_full_btrfs(new_cluster):
     other = fill(os.path.join(made.dir, "disk"), 1_000_000)
     kept, messages = put_until_refused(client, "full", "late-", SIZE)
     print(f"{len(kept)} objects, then {messages}")
-    kept.update({f"early-{n}": bytes([n]) * SIZE for n in range(50)})
+    kept.update({f"early-{n}": noise(SIZE, bytes([n])) for n in range(50)})
     gone = set(sorted(kept)[::2])
     for key in sorted(gone):
         served(client.delete_object, Bucket="full", Key=key)

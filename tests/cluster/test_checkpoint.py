@@ -6,7 +6,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 import release
-from local import LocalCluster, running, served, wait_until
+from local import LocalCluster, noise, running, served, wait_until
 from process import BINARY
 
 pytestmark = pytest.mark.long
@@ -30,7 +30,7 @@ def three_old(request, old):
 
 
 def body_of(number):
-    return f"{number:10}".encode() * 500
+    return noise(5000, f"{number:10}".encode())
 
 
 def for_each(cluster, numbers, request):

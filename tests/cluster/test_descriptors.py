@@ -8,11 +8,11 @@ import socket
 
 import pytest
 from botocore.exceptions import ClientError
-from local import served, status_of, wait_until
+from local import noise, served, status_of, wait_until
 from process import OwnNode
 
 LIMIT = 256
-SEGMENT = bytes(64 << 20)
+SEGMENT = noise(64 << 20)
 OPEN_SEGMENTS = LIMIT // 16
 
 
@@ -63,10 +63,10 @@ def test_no_free_descriptor_is_overload_and_no_disk_failure(node):
     resource.prlimit(node.process.pid, resource.RLIMIT_NOFILE, (3, LIMIT))
     with pytest.raises(ClientError) as refused:
         for number in range(100):  # until the next segment is needed
-            node.s3.put_object(Bucket="data", Key=str(number), Body=bytes(100_000))
+            node.s3.put_object(Bucket="data", Key=str(number), Body=noise(100_000))
     assert status_of(refused.value) == 503
     wait_until("the log reports it", lambda: "running out of file descriptors" in node.log())
     resource.prlimit(node.process.pid, resource.RLIMIT_NOFILE, (LIMIT, LIMIT))
-    served(node.s3.put_object, Bucket="data", Key="after", Body=bytes(5 << 20))
+    served(node.s3.put_object, Bucket="data", Key="after", Body=noise(5 << 20))
     assert node.s3.get_object(Bucket="data", Key="before")["Body"].read() == SEGMENT[1 << 21:]
     assert "missing" not in node.log() and "disk-missing" not in problems(node)

@@ -6,7 +6,7 @@ import subprocess
 import time
 
 import pytest
-from local import LocalCluster, running, served, wait_until
+from local import LocalCluster, noise, running, served, wait_until
 from process import ENDS_WITHIN_S, set_lines
 from release import built, named
 
@@ -166,7 +166,7 @@ def test_a_full_box_beside_one_that_is_away_refuses_uploads_in_the_headline(new_
     s3 = cluster.up().client(1, timeout=120)
     served(s3.create_bucket, Bucket="full")
     for n in range(20):
-        served(s3.put_object, Bucket="full", Key=str(n), Body=bytes(10 * MIB))
+        served(s3.put_object, Bucket="full", Key=str(n), Body=noise(10 * MIB))
     wait_until("node 3 is full", lambda: "disk-full" in cluster.problems(1))
     told = json.loads(cluster.covey(1, "node", "check", "node2", "--json").stdout)
     assert not told["safe"] and told["without_uploads"] == 256

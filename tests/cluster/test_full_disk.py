@@ -5,7 +5,7 @@ import shutil
 
 import pytest
 from botocore.exceptions import ClientError
-from local import UNKNOWN_ERRORS, LocalCluster, running, served, status_of, wait_until
+from local import UNKNOWN_ERRORS, LocalCluster, noise, running, served, status_of, wait_until
 from plain import PlainClient
 
 pytestmark = pytest.mark.long
@@ -37,17 +37,17 @@ def until_full(cluster, send):
 
 def fill_with_upload(cluster, s3):
     upload = s3.create_multipart_upload(Bucket="data", Key="large")["UploadId"]
-    until_full(cluster, lambda client, n: client.request("PUT", "data", "large", bytes(MIB // 2), query=[("partNumber", str(n)), ("uploadId", upload)]))
+    until_full(cluster, lambda client, n: client.request("PUT", "data", "large", noise(MIB // 2), query=[("partNumber", str(n)), ("uploadId", upload)]))
     return upload
 
 
 def fill_metadata(cluster):
-    until_full(cluster, lambda client, n: client.request("PUT", "small", str(n), bytes(4000)))
+    until_full(cluster, lambda client, n: client.request("PUT", "small", str(n), noise(4000)))
 
 
 def wait_for_space(cluster, s3, bucket):
     wait_until("the space is back", lambda: all(shutil.disk_usage(f"{cluster.dir}/node{k}").free > 70 * MIB for k in cluster.nodes), 300)
-    wait_until("an upload is accepted", lambda: s3.put_object(Bucket=bucket, Key="after", Body=bytes(5 * MIB)))
+    wait_until("an upload is accepted", lambda: s3.put_object(Bucket=bucket, Key="after", Body=noise(5 * MIB)))
 
 
 @pytest.mark.parametrize("way,nodes", [("abort", 3), ("lifecycle", 1), ("delete-bucket", 1)])
@@ -72,11 +72,11 @@ def test_every_kind_of_deletion_works_and_markers_cannot_use_up_the_reserve(requ
     with small_cluster(request, 1, SOON) as (cluster, s3):
         plain = PlainClient(cluster, 1, 120)
         assert plain.request("PUT", "available", "", headers=[("x-covey-consistency", "available")]).status == 200
-        s3.put_object(Bucket="available", Key="k", Body=bytes(MIB))
+        s3.put_object(Bucket="available", Key="k", Body=noise(MIB))
         s3.create_bucket(Bucket="small")
         s3.create_bucket(Bucket="versions", ObjectLockEnabledForBucket=True)
         held = {"Bucket": "versions", "Key": "k"}
-        version = s3.put_object(**held, Body=bytes(MIB), ObjectLockLegalHoldStatus="ON")["VersionId"]
+        version = s3.put_object(**held, Body=noise(MIB), ObjectLockLegalHoldStatus="ON")["VersionId"]
         upload = fill_with_upload(cluster, s3)
         fill_metadata(cluster)
         assert served(s3.delete_object, **held)["DeleteMarker"]
@@ -104,9 +104,9 @@ def test_a_node_can_be_added_to_a_full_cluster(request):
 def test_a_failed_put_frees_its_space_without_the_orphan_pass(request, nodes):
     with small_cluster(request, nodes) as (cluster, s3):
         with pytest.raises((ClientError, *UNKNOWN_ERRORS)):  # the connection may close while the client still sends
-            s3.put_object(Bucket="data", Key="too large", Body=bytes(600 * MIB))
+            s3.put_object(Bucket="data", Key="too large", Body=noise(600 * MIB))
         wait_for_space(cluster, s3, "data")
         with pytest.raises(ClientError) as refused:
-            s3.put_object(Bucket="data", Key="damaged", Body=bytes(100 * MIB), ContentMD5="A" * 22 + "==")
+            s3.put_object(Bucket="data", Key="damaged", Body=noise(100 * MIB), ContentMD5="A" * 22 + "==")
         assert status_of(refused.value) == 400
         wait_until("its blocks are dropped", lambda: all(node["used_bytes"] < 20 * MIB for node in cluster.status(1)["nodes"]))

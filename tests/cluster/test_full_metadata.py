@@ -7,7 +7,7 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 from botocore.exceptions import ClientError
 
-from local import LONG, served, status_of, wait_until
+from local import LONG, noise, served, status_of, wait_until
 
 pytestmark = pytest.mark.long
 DISK_MIB = 110
@@ -36,7 +36,7 @@ def fill(path, leave_bytes):
 def put_until_refused(client, bucket, prefix, size):
     kept, refusals, messages = {}, 0, set()
     for n in range(200_000):
-        key, body = f"{prefix}{n:06}", f"{prefix}{n}".encode().ljust(size, b".")
+        key, body = f"{prefix}{n:06}", noise(size, f"{prefix}{n}".encode())
         try:
             served(client.put_object, Bucket=bucket, Key=key, Body=body)
             kept[key], refusals = body, 0
@@ -75,8 +75,8 @@ def test_a_full_metadata_disk(size, new_cluster):
     served(client.create_bucket, Bucket="full")
     kept = {}
     for n in range(100):
-        served(client.put_object, Bucket="full", Key=f"early-{n}", Body=bytes([n]) * size)
-        kept[f"early-{n}"] = bytes([n]) * size
+        served(client.put_object, Bucket="full", Key=f"early-{n}", Body=noise(size, bytes([n])))
+        kept[f"early-{n}"] = noise(size, bytes([n]))
     pids = made.pids()
     # Something else takes the rest of the disks, but for a little.
     others = [fill(os.path.join(made.dir, f"node{k}", "meta"), 300_000) for k in made.nodes]
@@ -122,7 +122,7 @@ def test_a_disk_on_which_the_metadata_cannot_grow_by_half_is_reported_early(new_
     client = made.up().client(1, timeout=60)
     served(client.create_bucket, Bucket="tight")
     with ThreadPoolExecutor(8) as pool:
-        list(pool.map(lambda n: served(client.put_object, Bucket="tight", Key=str(n), Body=bytes(512), Metadata={"a": "x" * 2000}), range(8000)))
+        list(pool.map(lambda n: served(client.put_object, Bucket="tight", Key=str(n), Body=noise(512), Metadata={"a": "x" * 2000}), range(8000)))
     assert made.covey(1, "meta", "snapshot").returncode == 0  # folds the rows
     assert "disk-nearly-full" not in made.problems(1)
     fill(os.path.join(made.dir, "node1", "meta"), 6 << 20)  # 98 % are used

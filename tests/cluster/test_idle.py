@@ -9,7 +9,7 @@ import struct
 import time
 
 import pytest
-from local import LocalCluster, running, served, wait_until
+from local import LocalCluster, noise, running, served, wait_until
 from process import set_lines
 
 pytestmark = pytest.mark.extended
@@ -118,7 +118,7 @@ def test_scrub_hours_that_are_too_few_for_the_data_are_a_problem(one):
     served(s3.create_bucket, Bucket="much")
     # A minute a day is 2.5 s of each interval, in which the scrub reads 160 MiB at most.
     for n in range(11):
-        served(s3.put_object, Bucket="much", Key=str(n), Body=bytes(16 * MIB))
+        served(s3.put_object, Bucket="much", Key=str(n), Body=noise(16 * MIB))
 
     def problem_with(hours):
         set_lines(os.path.join(one.dir, "node1", "covey.toml"), scrub_hours=f'"{hours}"')

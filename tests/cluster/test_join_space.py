@@ -2,7 +2,7 @@
 import os
 
 import pytest
-from local import NO_DISK_WARNING, served, wait_until
+from local import NO_DISK_WARNING, noise, served, wait_until
 
 pytestmark = pytest.mark.long
 MIB = 1 << 20
@@ -17,7 +17,7 @@ def three(new_cluster):
     s3 = cluster.client(1, timeout=120)
     served(s3.create_bucket, Bucket="data")
     for n in range(30):
-        served(s3.put_object, Bucket="data", Key=str(n), Body=bytes(5 * MIB))
+        served(s3.put_object, Bucket="data", Key=str(n), Body=noise(5 * MIB))
     return cluster
 
 

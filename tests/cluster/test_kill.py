@@ -4,7 +4,7 @@ import time
 import pytest
 
 from load import Load
-from local import LONG, wait_until
+from local import LONG, noise, wait_until
 
 ROUNDS = 2 * LONG  # each kills every node once
 
@@ -36,7 +36,7 @@ def test_kill_each_node_in_turn(cluster, bucket):
 
 def test_reads_go_on_without_a_node(cluster, bucket):
     clients = cluster.clients()
-    bodies = {f"k{n}": bytes([n]) * (n * n * 977) for n in range(30)}
+    bodies = {f"k{n}": noise(n * n * 977, bytes([n])) for n in range(30)}
     for number, (key, body) in enumerate(bodies.items()):
         clients[number % 3].put_object(Bucket=bucket, Key=key, Body=body)
     for victim in cluster.nodes:

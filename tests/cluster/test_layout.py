@@ -5,10 +5,10 @@ import time
 import pytest
 
 from load import Load
-from local import LONG, wait_until
+from local import LONG, noise, wait_until
 
 pytestmark = pytest.mark.long
-BODIES = {f"kept/{n:03}": bytes([n]) * (100 + n * n * 40) for n in range(60 * LONG)}
+BODIES = {f"kept/{n:03}": noise(100 + n * n * 40, bytes([n])) for n in range(60 * LONG)}
 
 
 @pytest.fixture

@@ -5,7 +5,7 @@ from urllib.parse import urlsplit
 
 import pytest
 
-from local import wait_until
+from local import noise, wait_until
 
 pytestmark = pytest.mark.long
 MIB = 1 << 20
@@ -16,7 +16,7 @@ def begin_put(made, k, key, declared, sent):
     url = urlsplit(made.client(k).generate_presigned_url("put_object", Params={"Bucket": "orphans", "Key": key}))
     connection = socket.create_connection((url.hostname, url.port), timeout=60)
     head = f"PUT {url.path}?{url.query} HTTP/1.1\r\nHost: {url.netloc}\r\nContent-Length: {declared}\r\n\r\n"
-    connection.sendall(head.encode() + bytes(sent))
+    connection.sendall(head.encode() + noise(sent))
     return connection
 
 
@@ -25,11 +25,11 @@ def test_blocks_of_failed_uploads_are_given_back(new_cluster):
     made.up()
     client = made.client(1)
     client.create_bucket(Bucket="orphans")
-    kept = {f"kept-{n}": bytes([n]) * 700_000 for n in range(8)}
+    kept = {f"kept-{n}": noise(700_000, bytes([n])) for n in range(8)}
     for key, body in kept.items():
         client.put_object(Bucket="orphans", Key=key, Body=body)
     upload = client.create_multipart_upload(Bucket="orphans", Key="open")["UploadId"]
-    part = client.upload_part(Bucket="orphans", Key="open", UploadId=upload, PartNumber=1, Body=bytes(6 * MIB))
+    part = client.upload_part(Bucket="orphans", Key="open", UploadId=upload, PartNumber=1, Body=noise(6 * MIB))
     wait_until("every copy is written", lambda: made.status(1)["copies_to_repair"] == 0)
 
     def used():
@@ -57,4 +57,4 @@ def test_blocks_of_failed_uploads_are_given_back(new_cluster):
     client.complete_multipart_upload(
         Bucket="orphans", Key="open", UploadId=upload,
         MultipartUpload={"Parts": [{"PartNumber": 1, "ETag": part["ETag"]}]})
-    assert made.client(2).get_object(Bucket="orphans", Key="open")["Body"].read() == bytes(6 * MIB)
+    assert made.client(2).get_object(Bucket="orphans", Key="open")["Body"].read() == noise(6 * MIB)

@@ -6,7 +6,7 @@ import time
 import pytest
 from botocore.exceptions import ClientError
 
-from local import served, status_of, wait_until
+from local import noise, served, status_of, wait_until
 from process import BINARY
 
 REFUSALS = ("ServiceUnavailable", "SlowDown")
@@ -107,7 +107,7 @@ def fill_up(made, size):
     for n in range(100_000):
         key = f"{n:06}"
         try:
-            served(client.put_object, Bucket="full", Key=key, Body=bytes([n % 251]) * size)
+            served(client.put_object, Bucket="full", Key=key, Body=noise(size, bytes([n % 251])))
             kept.append(key)
             refusals = 0
         except ClientError as e:
@@ -133,7 +133,7 @@ def fill_up(made, size):
     wait_until("the log names it", lambda: "is full" in made.log(1))
     for key in kept[:: max(1, len(kept) // 100)]:
         for k in made.nodes:
-            assert served(made.client(k).get_object, Bucket="full", Key=key)["Body"].read() == bytes([int(key) % 251]) * size
+            assert served(made.client(k).get_object, Bucket="full", Key=key)["Body"].read() == noise(size, bytes([int(key) % 251]))
     # Every other object, so that no segment is all garbage; then the rest.
     for gone in (kept[::2], kept[1::2]):
         for key in gone:
@@ -143,9 +143,9 @@ def fill_up(made, size):
             assert not shown & set(gone)
         wait_until("a small write is taken", lambda: client.put_object(Bucket="full", Key="again", Body=bytes(100)))
         began = time.monotonic()
-        wait_until("large writes are taken again", lambda: client.put_object(Bucket="full", Key="large", Body=bytes(size)),
+        wait_until("large writes are taken again", lambda: client.put_object(Bucket="full", Key="large", Body=noise(size)),
                    seconds=600, pause=1)
         print(f"large writes again {time.monotonic() - began:.0f} s after {len(gone)} deletions")
         for k in made.nodes:
-            assert served(made.client(k).get_object, Bucket="full", Key="large")["Body"].read() == bytes(size)
+            assert served(made.client(k).get_object, Bucket="full", Key="large")["Body"].read() == noise(size)
     assert made.pids() == pids, "a node ended"

@@ -4,7 +4,7 @@ import concurrent.futures
 import botocore.exceptions
 import pytest
 
-from local import LONG, status_of, wait_until
+from local import LONG, noise, status_of, wait_until
 
 KEYS = 1500 * LONG
 PART = 5 * 1024 * 1024
@@ -35,7 +35,7 @@ def write_history(clients, bucket, expected):
 
     def upload(n):
         client, key = clients[n % 2], f"parts{n}"
-        bodies = [bytes([n]) * PART, b"the end of " + key.encode()]
+        bodies = [noise(PART, bytes([n])), b"the end of " + key.encode()]
         started = client.create_multipart_upload(Bucket=bucket, Key=key)["UploadId"]
         parts = [{"PartNumber": i + 1, "ETag": client.upload_part(
             Bucket=bucket, Key=key, UploadId=started, PartNumber=i + 1, Body=body)["ETag"]}

@@ -12,7 +12,7 @@ from botocore.awsrequest import AWSRequest
 from botocore.credentials import Credentials
 from botocore.exceptions import BotoCoreError, ClientError
 
-from local import status_of, wait_until
+from local import noise, status_of, wait_until
 from process import OwnNode, certificate, set_lines
 
 
@@ -59,7 +59,7 @@ def test_health_and_metrics(tmp_path):
         client = node.client(key)
         client.create_bucket(Bucket="counted")
         for n in range(5):
-            client.put_object(Bucket="counted", Key=f"{n}", Body=bytes(100_000))
+            client.put_object(Bucket="counted", Key=f"{n}", Body=noise(100_000))
         with pytest.raises(ClientError):
             client.get_object(Bucket="counted", Key="none")
         after = metrics(node)

@@ -9,7 +9,7 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
-from local import LONG, LocalCluster, running, served, wait_until
+from local import LONG, LocalCluster, noise, running, served, wait_until
 from process import BINARY
 
 pytestmark = pytest.mark.extended
@@ -107,7 +107,7 @@ def run_round(cluster, number):
     with ThreadPoolExecutor(4) as pool:
         list(pool.map(lambda key: work_on_key(clients[key % 2], key, number), range(KEYS)))
     for large in range(number * LARGE_PER_ROUND, (number + 1) * LARGE_PER_ROUND):
-        served(clients[0].put_object, Bucket="soak", Key=f"large/{large % LARGE_KEYS}", Body=bytes(64 * MIB))
+        served(clients[0].put_object, Bucket="soak", Key=f"large/{large % LARGE_KEYS}", Body=noise(64 * MIB))
     for client in clients:
         client.close()
 

@@ -83,7 +83,7 @@ def upload(lab, others=(), plain=(), size=trials.FILE_BYTES, **link):
         time.sleep(SETTLE_S)
         s3 = lab.client()
         gets = trials.Probe(lab, 0, lambda s3, _: s3.get_object(Bucket=lab.bucket, Key="small")["Body"].read())
-        puts = trials.Probe(lab, 0, lambda s3, n: s3.put_object(Bucket=lab.bucket, Key=f"small{n}", Body=bytes(16_000)), pause_s=1)
+        puts = trials.Probe(lab, 0, lambda s3, n: s3.put_object(Bucket=lab.bucket, Key=f"small{n}", Body=os.urandom(16_000)), pause_s=1)
         try:
             with lab.inside(0):
                 began = time.monotonic()
