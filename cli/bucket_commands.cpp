@@ -26,6 +26,11 @@ void print_conflicts(const std::vector<api::Conflict>& conflicts) {
   fmt::print("{}", table.str());
 }
 
+void print_with_compression(const api::Bucket& bucket) {
+  print_bucket(bucket);
+  fmt::print("  compression of new objects: {}\n", bucket.compression ? "on" : "off");
+}
+
 void print_deleted(const api::ByName& bucket) { fmt::print("deleted {}\n", bucket.name); }
 
 Exit run_bucket_give(const Cli& cli, const api::OwnerChange& request) {
@@ -49,7 +54,7 @@ Exit run_stale_reads(const Cli& cli, const std::string& bucket, const std::strin
 }
 
 Exit run_compression(const Cli& cli, const std::string& bucket, const std::string& state) {
-  return cli.show(api::kSetBucketCompression, {bucket, state == "on"}, print_bucket);
+  return cli.show(api::kSetBucketCompression, {bucket, state == "on"}, print_with_compression);
 }
 
 }  // namespace
@@ -64,7 +69,6 @@ void print_bucket(const api::Bucket& bucket) {
   if (!bucket.versions.empty()) fmt::print("  {}\n", bucket.versions);
   if (!bucket.storage_class.empty())
     fmt::print("  default storage class: {}\n", bucket.storage_class);
-  fmt::print("  compression of new objects: {}\n", bucket.compression ? "on" : "off");
   if (bucket.stale_reads)
     fmt::print(
         "  stale reads are enabled: a disconnected site serves its local copy, which may be out of "
@@ -98,7 +102,7 @@ void add_bucket_commands(Command root) {
   group.add("list", "list all buckets and their usage", showing(api::kListBuckets, print_buckets))
       .json();
   add("show", "show a bucket's owner, grants, size and quota", named.bucket,
-      showing(api::kGetBucket, print_bucket), named);
+      showing(api::kGetBucket, print_with_compression), named);
   auto& drop = root.arguments<api::ByName>();
   add("delete", "delete an empty bucket", drop.name, showing(api::kDeleteBucket, print_deleted),
       drop);

@@ -14,7 +14,7 @@ import botocore.config
 import pytest
 from botocore.exceptions import ClientError
 
-from local import LONG, UNKNOWN_ERRORS, status_of, wait_until
+from local import LONG, UNKNOWN_ERRORS, noise, status_of, wait_until
 from process import OwnNode
 
 pytestmark = pytest.mark.long
@@ -211,8 +211,8 @@ DISK_FACTOR = 1.1
 
 
 def piece_of(n):
-    """What upload N consists of. A disk may compress it; a node does not."""
-    return n.to_bytes(4, "big") * 1024 * 64
+    """What upload N consists of. A node cannot compress it."""
+    return noise(256 << 10, n.to_bytes(4, "big"))
 
 
 def stream(url, port, piece, size, break_off):

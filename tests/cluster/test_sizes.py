@@ -9,7 +9,7 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 from botocore.exceptions import ClientError
 
-from local import LONG, LocalCluster, running, wait_until
+from local import LONG, LocalCluster, noise, running, wait_until
 from plain import PlainClient, Upload
 from process import OwnNode
 
@@ -235,7 +235,7 @@ def test_small_objects_are_shown_as_used(tmp_path):
         before, client = used(), node.client(node.new_key("someone"))
         client.create_bucket(Bucket="small")
         with ThreadPoolExecutor(CLIENTS) as pool:
-            list(pool.map(lambda n: client.put_object(Bucket="small", Key=str(n), Body=bytes(4096)), range(1000)))
+            list(pool.map(lambda n: client.put_object(Bucket="small", Key=str(n), Body=noise(4096)), range(1000)))
         wait_until("they are used space", lambda: used() >= before + 1000 * 4096)
 
 
