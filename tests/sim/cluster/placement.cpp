@@ -123,7 +123,9 @@ class Placement {
     if (erasure_ && version) {
       WantedProfile& use = uses_[{extent.home(), {*version, 0}}];
       use.add(profile, static_cast<uint32_t>((end + size - 1) / size));
-      use.bytes = std::max(use.bytes, end);
+      // The size matters only for a single block, which is coded or moved by its stored size.
+      const uint64_t compressed = compressed_bytes(extent, first_block(extent));
+      use.bytes = std::max(use.bytes, compressed > 0 ? compressed : end);
     }
     for (uint64_t i = extent.offset() / size; version && i * size < end; ++i)
       for (SimNode* node : replicas(extent.home())) {
