@@ -1,6 +1,7 @@
 // self-healing: automatic removal of a node that stays offline.
 #include "cli/commands.h"
 #include "cli/print.h"
+#include "cli/terminal_text.h"
 #include "config/config.h"
 
 namespace covey {
