@@ -19,7 +19,6 @@ namespace {
 constexpr Backoff kBootstrapRetry{std::chrono::milliseconds(100), std::chrono::seconds(5)};
 constexpr const char *kRootName = "admin", *kMinioDefaultKey = "minioadmin";
 constexpr const char* kRootPolicyName = "covey-admin";
-constexpr TimePoint kWithoutLimit{INT64_MAX};
 
 // A request on another node may change the root key, or hold its lock, while this node starts.
 bool lost_key_race(const Status& done) {
@@ -154,7 +153,7 @@ Task<Status> Bootstrapper::settle_rest() {
 
 Task<void> Bootstrapper::retry_rest(TimePoint until) {
   for (uint32_t tries = 0;; ++tries) {
-    if (clock_.now() >= until) co_return scope_.spawn(retry_rest(kWithoutLimit));
+    if (clock_.now() >= until) co_return scope_.spawn(retry_rest(kNoDeadline));
     const bool go_on = co_await scope_.sleep(clock_, kBootstrapRetry.pause(tries));
     if (!go_on) co_return;
     const Status done = co_await settle_rest();
@@ -182,7 +181,7 @@ Task<Status> Bootstrapper::run(bool is_new_store) {
         "the root key has a publicly known default secret; set MINIO_ROOT_USER and "
         "MINIO_ROOT_PASSWORD");
   // A layout change can fail an attempt at once, and a new cluster begins with several.
-  const TimePoint until = is_new_store ? kWithoutLimit : soon();
+  const TimePoint until = is_new_store ? kNoDeadline : soon();
   const Status done = co_await settle_rest();
   if (done || scope_.stop_requested()) co_return Status();
   if (done.is(ErrorCode::kInvalid)) co_return done;

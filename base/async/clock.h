@@ -18,6 +18,7 @@ struct TimePoint {
   TimePoint operator-(Duration d) const { return {ns - d.count()}; }
   Duration operator-(TimePoint other) const { return Duration(ns - other.ns); }
 };
+inline constexpr TimePoint kNoDeadline{INT64_MAX};
 // Milliseconds since 1970 by this node's wall clock. It may be wrong and may jump: it stamps
 // Last-Modified, judges SigV4 dates and starts hybrid clocks; it never decides an order in a strong
 // bucket.

@@ -112,7 +112,6 @@ class Kv {
   virtual Result<std::optional<KvValue>> get(std::string_view key) = 0;
   virtual std::unique_ptr<KvIterator> scan(std::string begin, std::string end) = 0;
 
-  static constexpr TimePoint kNoDeadline{INT64_MAX};
   // Runs `look_ups` again and again, until all rows that it asks for are in memory. In the runs
   // before, get() and scan() fail for a cold row, which another thread then reads. So `look_ups`
   // must change nothing but its own results, and wake no task. Its last run is in the turn in which

@@ -234,7 +234,7 @@ Task<Result<PeerMessage>> RegisterService::serve(NodeId from, PeerMessage messag
     case Verb::kCommitted:
       for (const CommitNotice& notice : request->as<CommittedRequest>().notices)
         holdings_.heard(notice.key, notice.rank.ballot);
-      co_await replica_.load(*request, Kv::kNoDeadline);
+      co_await replica_.load(*request, kNoDeadline);
       replica_.mark_committed(request->as<CommittedRequest>().notices);
       co_return out;  // nobody waits for an answer
     case Verb::kStored:

@@ -54,7 +54,7 @@ Task<Result<RowSyncReport>> RowCatchUp::catch_up(PartitionId partition, TimePoin
   std::optional<Session>& session = paused ? *paused : unkept;
   // The deadline cuts no message short, so that every call completes a step.
   if (!session || !peers_.current(session->at))
-    begin(session.emplace(partition, std::move(at), Kv::kNoDeadline), what);
+    begin(session.emplace(partition, std::move(at), kNoDeadline), what);
   for (bool first = true; next_walk(*session); first = false) {
     if (peers_.stopped()) co_return fail(ErrorCode::kCancelled, "this node is stopping");
     if (!first && peers_.over(deadline))

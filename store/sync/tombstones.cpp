@@ -43,7 +43,7 @@ Task<Result<size_t>> TombstoneCollector::collect(PartitionId partition, TimePoin
   while (true) {
     CO_TRY(std::vector<CommitNotice> found, co_await next_page(partition, walk));
     CO_TRY(std::vector<CommitNotice> proven,
-           co_await prove(at, std::move(found), peers_.step(Kv::kNoDeadline)));
+           co_await prove(at, std::move(found), peers_.step(kNoDeadline)));
     if (!proven.empty()) {
       // Refused if the layout has changed since the proof.
       CO_TRY(size_t now,

@@ -124,12 +124,12 @@ uint64_t hash_of(const rows::ControlRow& row, uint64_t seed) {
 template <class Reply>
 Task<std::vector<NodeId>> await_majority(Clock& clock, const Scope& scope, Gather<Reply> replies,
                                          ReplicaSets sets, NodeId self, Duration grace) {
-  for (TimePoint until = ControlStore::kNoDeadline;;) {
+  for (TimePoint until = kNoDeadline;;) {
     std::vector<NodeId> good = replies.who([](const Reply& reply) { return reply.has_value(); });
     good.push_back(self);
     // A scope that is stopping may already have been joined, so no call is left in it.
     const bool is_enough = sets.quorum(good) && !scope.stop_requested();
-    until = is_enough ? std::min(until, clock.after(grace)) : ControlStore::kNoDeadline;
+    until = is_enough ? std::min(until, clock.after(grace)) : kNoDeadline;
     if (replies.complete() || clock.now() >= until) co_return good;
     (void)co_await replies.more(clock, std::min(until, clock.after(kSyncTimeout)));
   }

@@ -53,8 +53,6 @@ struct ControlLimits {
 
 class ControlStore : public ControlTables, public PeerHandler {
  public:
-  static constexpr TimePoint kNoDeadline{INT64_MAX};  // each call to a peer has a limit of its own
-
   // Everything outlives it. Registers itself as the handler of PeerService::kControl. `scope`
   // takes the calls that a majority has overtaken, and is joined before this object is destroyed.
   ControlStore(Runtime runtime, Scope& scope, Kv& kv, Peers& peers, const Topology& topology);

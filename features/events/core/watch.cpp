@@ -13,7 +13,6 @@ constexpr int kWatchBase64 = sodium_base64_VARIANT_URLSAFE_NO_PADDING;
 constexpr size_t kWatchPositionBytesMax = 4096;
 constexpr size_t kWatchedEventsMax = 256;  // in one node's answer
 constexpr Duration kWatchAnswerWithin = std::chrono::seconds(1);
-constexpr TimePoint kNoDeadline{INT64_MAX};
 
 using StreamsAnswered = std::map<StreamName, rows::WatchedStream>;
 
