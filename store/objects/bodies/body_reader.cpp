@@ -59,9 +59,10 @@ Task<Result<Blob>> get_sealed(Pool& cpu, Blocks& blocks, const ReadPiece& piece,
   CO_TRY(Blob sealed, co_await get_stored(blocks, piece, range.offset, range.size, deadline, by));
   // What is in this processor's cache is opened sooner than handed to another one.
   const bool stays_here = piece.is_quick && sealed.size() <= kOpenedHereBytes;
-  auto open = [piece, range, sealed = std::move(sealed)]() -> Result<Blob> {
-    TRY(const Blob plain, piece.cipher->open(sealed.view(), piece.first_chunk + range.first));
-    return plain.slice(range.skip, piece.size);
+  auto open = [cipher = piece.cipher, first = piece.first_chunk + range.first, skip = range.skip,
+               size = piece.size, sealed = std::move(sealed)]() -> Result<Blob> {
+    TRY(const Blob plain, cipher->open(sealed.view(), first));
+    return plain.slice(skip, size);
   };
   if (stays_here) co_return open();
   co_return co_await cpu.run(std::move(open));

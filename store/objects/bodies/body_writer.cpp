@@ -256,11 +256,9 @@ std::vector<Attachment> name_body(StoredBody stored, const VersionId& version,
   if (stored.extents.empty())
     attachments.push_back(
         {version, std::string(kInlineSuffix), Blob::own(std::move(stored.inline_body))});
-  head.set_saved_bytes(stored.compressed_bytes > 0 ? stored.size - stored.compressed_bytes : 0);
-  for (rows::Extent& extent : stored.extents) {
-    head.set_saved_bytes(head.saved_bytes() + saved_bytes(extent));
-    *head.add_extents() = std::move(extent);
-  }
+  for (rows::Extent& extent : stored.extents) *head.add_extents() = std::move(extent);
+  head.set_saved_bytes(stored.compressed_bytes > 0 ? stored.size - stored.compressed_bytes
+                                                   : saved_bytes(head.extents()));
   return attachments;
 }
 

@@ -70,8 +70,7 @@ void keep_used_sizes(const rows::Extent& whole, rows::Extent& piece) {
 std::vector<Attachment> place_parts(const std::vector<rows::ManifestPart>& parts, bool multipart,
                                     rows::HeadRow& head) {
   uint64_t saved = 0;
-  for (const auto& part : parts)
-    for (const auto& extent : part.extents()) saved += saved_bytes(extent);
+  for (const auto& part : parts) saved += saved_bytes(part.extents());
   head.set_saved_bytes(saved);
   if (!multipart && fits_head(parts)) {
     for (const auto& part : parts) {

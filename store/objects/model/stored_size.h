@@ -42,4 +42,10 @@ inline uint64_t saved_bytes(const rows::Extent& extent) {
   return saved;
 }
 
+inline uint64_t saved_bytes(const google::protobuf::RepeatedPtrField<rows::Extent>& extents) {
+  uint64_t saved = 0;
+  for (const rows::Extent& extent : extents) saved += saved_bytes(extent);
+  return saved;
+}
+
 }  // namespace covey
