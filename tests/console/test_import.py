@@ -92,8 +92,10 @@ def test_an_administrator_moves_in(cluster, old, tab, new_tab):
 
     tab.click("Change the speed")
     tab.page.get_by_label("Limit in Mbit/s").fill("")
-    tab.click("Save", "Resume")
-    tab.shows("all files have been copied.")
+    tab.click("Save")
+    expect(tab.control("Change the speed")).to_be_visible()  # of two concurrent changes, one is refused
+    tab.click("Resume")
+    tab.shows("Applications are using Covey, and all files have been copied.")
     expect(home.main.locator("h1")).to_contain_text("healthy:")
     home.shows("Do not shut down the source store")  # only the check can say that nothing was left there
     tab.click("Compare both stores")
