@@ -1,4 +1,4 @@
-"""Three nodes of MinIO, SeaweedFS or Garage on 127.0.0.1, made of the single stores that the tests of imports use."""
+"""MinIO, SeaweedFS and Garage with three nodes or with encryption, made of the single stores that the tests of imports use."""
 import contextlib
 import urllib.request
 
@@ -6,6 +6,17 @@ from old_stores import Garage, Minio, SeaweedFs, program
 
 from local import wait_until
 from sites import Patient
+
+
+class EncryptingMinio(Minio):
+    def __init__(self):
+        super().__init__()
+        self.env["MINIO_KMS_AUTO_ENCRYPTION"] = "on"
+
+
+class EncryptingSeaweedFs(SeaweedFs):
+    def command(self):
+        return [*super().command(), "-s3.encryptVolumeData"]
 
 
 class MinioNode(Minio):
