@@ -78,7 +78,8 @@ class Clients:
             body = b""
             if kind not in (GET, DELETE):
                 size = rng.choices(SIZES, SIZE_WEIGHTS)[0]
-                body = noise(size, f"{key} of client {number}, turn {turn}. ".encode())
+                name = f"{key} of client {number}, turn {turn}. ".encode()
+                body = noise(size, name) if turn % 2 else name.ljust(size, b".")  # the second kind is compressed
             if self.in_parts and kind in (PUT, CREATE) and rng.random() < self.in_parts:
                 op = self.one_in_parts(client, kind, key, body, number, two=rng.random() < TWO_PARTS)
             else:

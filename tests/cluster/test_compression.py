@@ -1,27 +1,22 @@
 """Compression as operators see it: the setting, both sizes, and clusters of earlier releases. tests/s3 has the clients' view."""
-import json
 import random
 
 import pytest
 from archives import put_archive, tar_of
-from local import LocalCluster, running, served, unwrapped, wait_until
+from local import served, unwrapped, wait_until
 from process import BINARY
 from release import built, named
+from test_old_data import upload_parts
+from test_sizes import shown
 from text_files import text_file
 
 BODY = text_file("JSON lines", 6 << 20)
 
 
-def shown(cluster, *command):
-    done = cluster.covey(1, *command, "--json")
-    assert done.returncode == 0, done.stderr
-    return json.loads(done.stdout)
-
-
 def sizes(cluster, bucket, objects):
     """The size of the bucket for clients and after compression, once it has that many objects."""
     def counted():
-        usage = shown(cluster, "bucket", "show", bucket)
+        usage = shown(cluster, 1, "bucket", "show", bucket)
         return usage["objects"] == objects and (usage["bytes"], usage["compressed_bytes"])
 
     return wait_until("all objects are counted", counted)
@@ -31,18 +26,15 @@ def used_bytes(cluster):
     return sum(cluster.metrics(k)["block_used_bytes"] for k in cluster.nodes)
 
 
-def upload_in_parts(client, bucket, key, parts):
-    at = {"Bucket": bucket, "Key": key}
-    upload = client.create_multipart_upload(**at)["UploadId"]
-    done = [{"PartNumber": n, "ETag": client.upload_part(**at, UploadId=upload, PartNumber=n, Body=body)["ETag"]}
-            for n, body in enumerate(parts, 1)]
-    client.complete_multipart_upload(**at, UploadId=upload, MultipartUpload={"Parts": done})
+def upload_in_parts(client, bucket, body):
+    at, parts = upload_parts(lambda operation, **request: getattr(client, operation)(**request), bucket, "k", [body[:-2000], body[-2000:]])
+    client.complete_multipart_upload(**at, MultipartUpload={"Parts": parts})
 
 
 UPLOADS = {
     "small": lambda client, bucket, body: client.put_object(Bucket=bucket, Key="k", Body=body),
     "single": lambda client, bucket, body: client.put_object(Bucket=bucket, Key="k", Body=body),
-    "multipart": lambda client, bucket, body: upload_in_parts(client, bucket, "k", [body[:-2000], body[-2000:]]),
+    "multipart": upload_in_parts,
     "bulk": lambda client, bucket, body: put_archive(client, bucket, tar_of({"k": body})),
 }
 
@@ -76,7 +68,7 @@ def test_the_setting_applies_to_new_objects(cluster, bucket):
 
 
 def test_status_and_metrics_show_both_sizes_and_quotas_count_the_clients_bytes(cluster, bucket):
-    shown(cluster, "bucket", "quota", bucket, "--bytes", str(len(BODY) * 3 // 2))
+    shown(cluster, 1, "bucket", "quota", bucket, "--bytes", str(len(BODY) * 3 // 2))
     client = cluster.client(1)
     client.put_object(Bucket=bucket, Key="k", Body=BODY)
     size, compressed = sizes(cluster, bucket, 1)
@@ -91,8 +83,8 @@ def test_status_and_metrics_show_both_sizes_and_quotas_count_the_clients_bytes(c
 def test_the_cluster_file_sets_it_and_otherwise_leaves_it(cluster, tmp_path):
     def apply(fields):
         (tmp_path / "cluster.toml").write_text(f'[user.app]\n[bucket.declared]\nowner = "app"\n{fields}')
-        shown(cluster, "apply", str(tmp_path / "cluster.toml"))
-        return shown(cluster, "bucket", "show", "declared")["compression"]
+        shown(cluster, 1, "apply", str(tmp_path / "cluster.toml"))
+        return shown(cluster, 1, "bucket", "show", "declared")["compression"]
 
     assert [apply(fields) for fields in ("compression = false", "", "compression = true", "")] == [False, False, True, True]
 
@@ -102,7 +94,7 @@ def test_erasure_coding_uses_the_compressed_bytes(cluster, bucket):
     # Blocks of very different sizes share a stripe.
     body = b"".join(BODY[:1_500_000] + random.Random(n).randbytes(2_000_000) for n in range(6))
     before = used_bytes(cluster)
-    shown(cluster, "class", "set", "STANDARD_IA", "--coded")
+    shown(cluster, 1, "class", "set", "STANDARD_IA", "--coded")
     cluster.client(1).put_object(Bucket=bucket, Key="k", Body=body, StorageClass="STANDARD_IA")
     _, compressed = sizes(cluster, bucket, 1)
     assert compressed < 0.85 * len(body)
@@ -115,14 +107,9 @@ def test_erasure_coding_uses_the_compressed_bytes(cluster, bucket):
         cluster.heal()
 
 
-@pytest.fixture
-def last_release(request):
-    yield from running(request, LocalCluster("compression-old"), covey=built(named("cae779d")["commit"]))
-
-
 @pytest.mark.long
-def test_nothing_is_compressed_beside_an_earlier_release(last_release):
-    cluster = last_release
+def test_nothing_is_compressed_beside_an_earlier_release(new_cluster):
+    cluster = new_cluster("compression-old").up(built(named("cae779d")["commit"]))
     cluster.kill(1)
     cluster.program = None  # for the commands
     cluster.start(1, covey=BINARY)

@@ -13,6 +13,7 @@ pytestmark = pytest.mark.long
 DISK_MIB = 110
 REFUSED_IN_A_ROW = 20  # with 507: then the disk is full for every key
 FILL_STEPS_MAX = 40
+LARGE_METADATA = {"a": "x" * 2000}  # bodies leave the metadata store, so they do not fill it
 
 
 def fill(path, leave_bytes):
@@ -38,7 +39,7 @@ def put_until_refused(client, bucket, prefix, size):
     for n in range(200_000):
         key, body = f"{prefix}{n:06}", noise(size, f"{prefix}{n}".encode())
         try:
-            served(client.put_object, Bucket=bucket, Key=key, Body=body)
+            served(client.put_object, Bucket=bucket, Key=key, Body=body, Metadata=LARGE_METADATA)
             kept[key], refusals = body, 0
         except ClientError as e:
             assert status_of(e) == 507, f"after {len(kept)} objects: {e}"
@@ -64,7 +65,7 @@ def check(made, bucket, kept, gone):
         assert not listed & gone, f"node {k} still shows {sorted(listed & gone)[:5]}"
 
 
-# Rows with their bodies; rows that name blocks, of which the disk holds very many.
+# Bodies that arrive with their rows, and bodies that arrive as blocks.
 @pytest.mark.parametrize("size", [4000, pytest.param(20_000, marks=pytest.mark.slow)])
 def test_a_full_metadata_disk(size, new_cluster):
     made = new_cluster("full-meta")
@@ -122,7 +123,7 @@ def test_a_disk_on_which_the_metadata_cannot_grow_by_half_is_reported_early(new_
     client = made.up().client(1, timeout=60)
     served(client.create_bucket, Bucket="tight")
     with ThreadPoolExecutor(8) as pool:
-        list(pool.map(lambda n: served(client.put_object, Bucket="tight", Key=str(n), Body=noise(512), Metadata={"a": "x" * 2000}), range(8000)))
+        list(pool.map(lambda n: served(client.put_object, Bucket="tight", Key=str(n), Body=noise(512), Metadata=LARGE_METADATA), range(8000)))
     assert made.covey(1, "meta", "snapshot").returncode == 0  # folds the rows
     assert "disk-nearly-full" not in made.problems(1)
     fill(os.path.join(made.dir, "node1", "meta"), 6 << 20)  # 98 % are used

@@ -205,6 +205,23 @@ def test_the_level_is_the_newest_in_the_end(upgraded, release):
         assert not changes(before, state_of(upgraded, k, CUSTOMER_KEY)), f"through node {k}"
 
 
+def test_compression_is_off_until_a_bucket_enables_it(upgraded):
+    def saved_bytes(bucket):
+        usage = json.loads(upgraded.covey(1, "bucket", "show", bucket, "--json").stdout)
+        return usage["bytes"] - usage["compressed_bytes"]
+
+    client = upgraded.client(1)
+    client.create_bucket(Bucket="later")
+    assert "compression of new objects: off" in upgraded.covey(1, "bucket", "show", "later").stdout
+    assert saved_bytes("objects") == 0
+    assert "compression of new objects: on" in upgraded.covey(1, "bucket", "compression", "objects", "on").stdout
+    client.put_object(Bucket="objects", Key="compressed", Body=PART)
+    wait_until("the saving is counted", lambda: saved_bytes("objects") > len(PART) / 2)
+    for k in upgraded.nodes:
+        assert upgraded.client(k).get_object(Bucket="objects", Key="compressed")["Body"].read() == PART
+        assert upgraded.client(k).get_object(Bucket="objects", Key="sizes/3500000")["Body"].read() == PART[:3_500_000]
+
+
 def test_new_versions_go_above_the_old_ones(upgraded):
     """At the newest level a version's order has another form. Old ids stay valid, and an old bucket can have events."""
     if not upgraded.locked:
