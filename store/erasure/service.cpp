@@ -95,8 +95,12 @@ ErasureFigures ErasureService::figures() const {
       const uint8_t column = column_of(state->current, home, node).value_or(0);
       if (!is_live && column < all_columns(ErasureCode::kNarrow)) ++narrow_down;
     }
-    sum.coded_bytes += one.coded_bytes / std::max<size_t>(live, 1);
-    sum.to_convert_bytes += one.to_convert_bytes / std::max<size_t>(live, 1);
+    // Rounded up, so that the shares of all replicas never add up to less than the whole.
+    const auto share_of = [replicas = std::max<uint64_t>(live, 1)](uint64_t bytes) {
+      return (bytes + replicas - 1) / replicas;
+    };
+    sum.coded_bytes += share_of(one.coded_bytes);
+    sum.to_convert_bytes += share_of(one.to_convert_bytes);
     const uint64_t converted = one.coded_bytes - std::min(one.coded_bytes, one.to_convert_bytes);
     const bool is_wide = code_of(state->current) == ErasureCode::kWide;
     if (narrow_down > 0) sum.at_risk_bytes += is_wide ? one.to_convert_bytes : converted;
@@ -235,7 +239,7 @@ void ErasureService::Work::add_to(ErasureFigures& figures) const {
     figures.unpaired_bytes += plan.unpaired_bytes;
   }
   if (plan.converts)
-    figures.to_convert_bytes += std::max<uint64_t>(plan.data_bytes, kCopiesMax);
+    figures.to_convert_bytes += std::max<uint64_t>(plan.data_bytes, 1);
   else if (plan.step == ErasurePlan::Step::kCode)
     figures.to_free_bytes += std::max<uint64_t>(is_cut ? 0 : plan.saved_bytes(), 1);
   if (plan.step == ErasurePlan::Step::kUndo)

@@ -308,7 +308,7 @@ def test_a_store_of_the_last_release_is_extended_to_three_disks(tmp_path):
         with pytest.raises(ClientError, match="InvalidAccessKeyId"):
             served(store.client(**default).list_buckets)
         store.wait_healthy()
-        # The figure counts stored bytes, which slightly exceed the objects' 8 MiB.
+        # Each member rounds its share up, so the figure slightly exceeds the objects' 8 MiB.
         wait_until("both large objects are erasure-coded", lambda: 8 * MIB <= store.status()["coding"]["coded_bytes"] < 8.25 * MIB)
         store.dir(1).rename(tmp_path / "lost")
         store.wait_for_text("degraded")
