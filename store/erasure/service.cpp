@@ -5,6 +5,7 @@
 #include "base/core/codec.h"
 #include "base/core/human.h"
 #include "base/core/log.h"
+#include "base/core/round.h"
 #include "base/core/seeded_bug.h"
 #include "gossip/ring/columns.h"
 #include "store/block/block_loads.h"
@@ -96,11 +97,9 @@ ErasureFigures ErasureService::figures() const {
       if (!is_live && column < all_columns(ErasureCode::kNarrow)) ++narrow_down;
     }
     // Rounded up, so that the shares of all replicas never add up to less than the whole.
-    const auto share_of = [replicas = std::max<uint64_t>(live, 1)](uint64_t bytes) {
-      return (bytes + replicas - 1) / replicas;
-    };
-    sum.coded_bytes += share_of(one.coded_bytes);
-    sum.to_convert_bytes += share_of(one.to_convert_bytes);
+    const uint64_t shares = std::max<uint64_t>(live, 1);
+    sum.coded_bytes += divide_up(one.coded_bytes, shares);
+    sum.to_convert_bytes += divide_up(one.to_convert_bytes, shares);
     const uint64_t converted = one.coded_bytes - std::min(one.coded_bytes, one.to_convert_bytes);
     const bool is_wide = code_of(state->current) == ErasureCode::kWide;
     if (narrow_down > 0) sum.at_risk_bytes += is_wide ? one.to_convert_bytes : converted;

@@ -5,6 +5,7 @@
 
 #include "base/async/cohort.h"
 #include "base/core/limits.h"
+#include "base/core/round.h"
 #include "gossip/ring/columns.h"
 #include "proto/protocol.h"
 #include "store/block/blocks.h"
@@ -73,10 +74,9 @@ size_t block_bytes_for(const Layout& layout, int64_t declared, bool encrypt) {
   if (code_of(layout) != ErasureCode::kWide || !layout.has_columns() ||
       std::cmp_less(declared, kWidth * kSplitBlockBytesMin))
     return usual;
-  const auto rounded_up = [](uint64_t bytes, uint64_t unit) { return (bytes + unit - 1) / unit; };
   const uint64_t chunk = encrypt ? kCipherChunkBytes : kCipherChunkBytes + kCipherTagBytes;
-  const uint64_t blocks = kWidth * rounded_up(static_cast<uint64_t>(declared), kWidth * usual);
-  return chunk * rounded_up(static_cast<uint64_t>(declared), blocks * chunk);
+  const uint64_t blocks = kWidth * divide_up(static_cast<uint64_t>(declared), kWidth * usual);
+  return chunk * divide_up(static_cast<uint64_t>(declared), blocks * chunk);
 }
 
 // Block `index` of a body, which begins at byte `offset`, in its stored form.
