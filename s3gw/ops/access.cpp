@@ -242,7 +242,7 @@ static bool asks_for(const Call& call, const Right& row, std::string_view elemen
     case Asks::kNotPrivate: return call.header(row.name).value_or("private") != "private";
     case Asks::kETag:
       if (row.name.starts_with('<')) return element == row.name;
-      return trim(call.http.joined(std::string(row.name)).value_or("*")) != "*";
+      return trim(call.http.joined(row.name).value_or("*")) != "*";
     case Asks::kElement: return element == row.name;
     case Asks::kSource:
     case Asks::kSourceTags:

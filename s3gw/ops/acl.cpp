@@ -134,7 +134,7 @@ Result<std::optional<std::string>> read_acl_headers(Call& call, const std::strin
   Acl acl;
   bool granted = false;
   for (auto& [name, rights] : kHeaders) {
-    auto list = call.http.joined(std::string(name));
+    auto list = call.http.joined(name);
     if (!list) continue;
     granted = true;
     TRY_STATUS(add_header_grants(call, *list, rights, acl));
