@@ -57,9 +57,14 @@ else
 endif
 
 cpp = meson.get_compiler('cpp')
-ipsec_dep = declare_dependency()  # store/crypt/wide_gcm.h
+ipsec_dep = declare_dependency()  # store/crypt/ipsec_gcm.h
 if host_machine.cpu_family() == 'x86_64'
-  ipsec_dep = declare_dependency(compile_args: '-DCOVEY_IPSEC_MB', dependencies: cpp.find_library('IPSec_MB', static: true))
+  ipsec = cpp.find_library('IPSec_MB', static: true)
+  ipsec_args = ['-DCOVEY_IPSEC_MB']
+  if cpp.has_function('aes_gcm_pre_256_vaes_avx2', dependencies: ipsec)  # in Debian 13, but not in 12
+    ipsec_args += '-DCOVEY_IPSEC_MB_VAES_AVX2'
+  endif
+  ipsec_dep = declare_dependency(compile_args: ipsec_args, dependencies: ipsec)
 endif
 # Libraries that are headers alone, and those that are loaded when they are first needed.
 foreach header : ['doctest/doctest.h', 'CLI/CLI.hpp', 'nlohmann/json.hpp', 'toml++/toml.h',

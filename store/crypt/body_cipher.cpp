@@ -7,8 +7,8 @@
 
 #include "base/core/check.h"
 #include "store/crypt/aes_instructions.h"
+#include "store/crypt/ipsec_gcm.h"
 #include "store/crypt/unsigned_bytes.h"
-#include "store/crypt/wide_gcm.h"
 
 namespace covey {
 namespace {
@@ -69,8 +69,8 @@ std::unique_ptr<ChunkCipher> openssl_xchacha(const DataKey& key, bool sealing) {
 
 std::unique_ptr<ChunkCipher> chunks_of(CipherKind kind, const DataKey& key, bool sealing) {
   if (kind != CipherKind::kAes256Gcm) return openssl_xchacha(key, sealing);
-  std::unique_ptr<ChunkCipher> wide = wide_gcm(key);
-  return wide ? std::move(wide) : openssl_gcm(key, sealing);
+  const std::span<const IpsecGcm> faster = ipsec_gcm_variants();
+  return faster.empty() ? openssl_gcm(key, sealing) : faster.front().with_key(key);
 }
 
 // Never empty, so that a body without bytes has an owner as well.

@@ -6,6 +6,7 @@
 #include <random>
 
 #include "store/crypt/chunk_cipher.h"
+#include "store/crypt/ipsec_gcm.h"
 #include "store/crypt/unsigned_bytes.h"
 #include "tests/unit/test.h"
 
@@ -121,6 +122,28 @@ TEST_CASE(
     EXPECT(cipher.open(theirs, chunk).value_or(Blob()).view() == plain_sample(size));
     theirs.back() ^= 1;
     EXPECT(cipher.open(theirs, chunk).is(ErrorCode::kCorrupt));
+  }
+}
+
+TEST_CASE("every variant of AES-GCM that this processor can run yields OpenSSL's bytes") {
+  const auto openssl = openssl_gcm(key_of(9), true);
+  const auto bytes_of = [](std::string& text) {
+    return reinterpret_cast<unsigned char*>(text.data());
+  };
+  for (const IpsecGcm& variant : ipsec_gcm_variants()) {
+    const auto cipher = variant.with_key(key_of(9));
+    for (size_t size = 1; size <= kCipherChunkBytes; size += size < 2000 ? 1 : 1985) {
+      INFO(variant.instructions, ", ", size, " bytes");
+      const std::string plain = plain_sample(size);
+      std::string theirs(sealed_bytes(size), '\0'), ours = theirs, opened(size, '\0');
+      openssl->seal(plain, size, bytes_of(theirs));
+      cipher->seal(plain, size, bytes_of(ours));
+      REQUIRE(ours == theirs);
+      REQUIRE(cipher->open(theirs, size, bytes_of(opened)));
+      REQUIRE(opened == plain);
+      theirs[size / 2] ^= 1;
+      REQUIRE_FALSE(cipher->open(theirs, size, bytes_of(opened)));
+    }
   }
 }
 
