@@ -110,6 +110,12 @@ def running(request, made, covey=None):
         made.down()
 
 
+def shown(cluster, k, *command):
+    done = cluster.covey(k, *command, "--json")
+    assert done.returncode == 0, done.stderr
+    return json.loads(done.stdout)
+
+
 def unwrapped(text):
     """`covey status` and `covey doctor` wrap their lines; this is their text with single spaces."""
     return " ".join(text.split())

@@ -3,11 +3,10 @@ import random
 
 import pytest
 from archives import put_archive, tar_of
-from local import served, unwrapped, wait_until
+from local import served, shown, unwrapped, wait_until
 from process import BINARY
 from release import built, named
 from test_old_data import upload_parts
-from test_sizes import shown
 from text_files import text_file
 
 BODY = text_file("JSON lines", 6 << 20)

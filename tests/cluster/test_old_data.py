@@ -7,7 +7,7 @@ import pytest
 from botocore.exceptions import ClientError
 
 from hook import Hook
-from local import LocalCluster, running, status_of, wait_until
+from local import LocalCluster, running, shown, status_of, wait_until
 from release import TRIED, built, name_of
 from whole_state import changes, state_of
 
@@ -207,7 +207,7 @@ def test_the_level_is_the_newest_in_the_end(upgraded, release):
 
 def test_compression_is_off_until_a_bucket_enables_it(upgraded):
     def saved_bytes(bucket):
-        usage = json.loads(upgraded.covey(1, "bucket", "show", bucket, "--json").stdout)
+        usage = shown(upgraded, 1, "bucket", "show", bucket)
         return usage["bytes"] - usage["compressed_bytes"]
 
     client = upgraded.client(1)

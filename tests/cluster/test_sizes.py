@@ -9,7 +9,7 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 from botocore.exceptions import ClientError
 
-from local import LONG, LocalCluster, noise, running, wait_until
+from local import LONG, LocalCluster, noise, running, shown, wait_until
 from plain import PlainClient, Upload
 from process import OwnNode
 
@@ -25,12 +25,6 @@ PART = bytes(5 << 20)
 @pytest.fixture(scope="module")
 def file_cluster(request):
     yield from running(request, LocalCluster("sizes"))
-
-
-def shown(cluster, k, *command):
-    done = cluster.covey(k, *command, "--json")
-    assert done.returncode == 0, done.stderr
-    return json.loads(done.stdout)
 
 
 def counted(cluster, k, bucket):

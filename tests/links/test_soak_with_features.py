@@ -1,4 +1,4 @@
-"""Versioning, erasure coding, lifecycle, notifications, replication and local reads together, under faults and maintenance.
+"""Versioning, erasure coding, compression, lifecycle, notifications, replication and local reads together, under faults and maintenance.
 
 Rounds of random faults continue until COVEY_SOAK_MINUTES have passed. COVEY_SEED repeats the faults, but not their timing.
 """
@@ -15,7 +15,7 @@ from history import Clients
 from hook import Hook
 from line import Line
 from load import GONE, Key, Load
-from local import LocalCluster, local_netns, wait_until
+from local import LocalCluster, local_netns, shown, wait_until
 from nemesis import Nemesis
 from release import RELEASES, built
 from sites import MIB, Site, has
@@ -64,6 +64,13 @@ class Soak:
             nemesis.heal()
             self.wait_settled()
 
+    def enable_new_features(self):
+        """The level rises ten minutes after the upgrade. Until then, the nodes store only the old formats."""
+        newest = int(self.site.covey(1, "version").stdout.rpartition("level")[2])
+        wait_until("the level has risen", lambda: self.site.status(1)["layout"]["level"] == newest, PATIENCE_S, pause=2)
+        for bucket in (self.bucket, self.contended):
+            shown(self.site, 1, "bucket", "compression", bucket, "on")
+
     def faults(self, nemesis):
         nemesis.run(FAULT_SECONDS)
 
@@ -79,7 +86,7 @@ class Soak:
         site, name = self.site, f"round-{len(self.loads)}"
         load = Load(site, self.bucket, writers=3, prefix=name, pause=0.2)
         self.loads.append(load)
-        body = os.urandom(9 * MIB)
+        body = os.urandom(5 * MIB) + os.urandom(2 * MIB).hex().encode()  # only the last blocks compress
         site.s3.put_object(Bucket=self.bucket, Key=f"{name}/large", Body=body)
         load.keys.setdefault(f"{name}/large", Key()).acknowledged = hashlib.sha256(body).hexdigest()
         site.s3.put_object(Bucket=self.bucket, Key=f"expiring/{name}")
@@ -117,12 +124,16 @@ def test_no_feature_loses_data(third):
         pytest.skip(trouble)
     with contextlib.ExitStack() as stack:
         soak = Soak(stack, third)
+        soak.run_round(soak.upgrade)
+        soak.enable_new_features()
         began = time.monotonic()
-        for part, maintenance in enumerate((soak.upgrade, soak.replace_disk, soak.add_node), 1):
-            soak.run_round(maintenance)
+        for part, disturb in enumerate((soak.faults, soak.replace_disk, soak.add_node), 1):
+            soak.run_round(disturb)
             while time.monotonic() < began + MINUTES * 60 * part / 3:
                 soak.run_round(soak.faults)
         for load in soak.loads:
             load.check()
         assert soak.totals["rounds with local reads"]
+        usage = shown(soak.site, 1, "bucket", "show", soak.bucket)
+        assert usage["compressed_bytes"] < usage["bytes"]
         soak.site.keep = False
