@@ -8,8 +8,8 @@ import pythonpath  # noqa: F401
 from local import TREE
 
 BENCH = os.environ.get("S3_BENCH", os.path.join(TREE, "build", "release", "tests", "bench", "s3_bench"))
-# For OpenSSL and for Go. Garage does not use AES.
-WITHOUT_AES = {"OPENSSL_ia32cap": "~0x200000200000000:~0x0", "GODEBUG": "cpu.aes=off"}
+# For OpenSSL and for Go. Garage does not use AES. OpenSSL also loses AVX, because the vectors of a Raspberry Pi have 128 bits.
+WITHOUT_AES = {"OPENSSL_ia32cap": "~0x1200000200000000:~0xC0210020", "GODEBUG": "cpu.aes=off"}
 
 
 def load(cluster, **options):

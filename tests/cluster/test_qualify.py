@@ -110,24 +110,18 @@ def test_figures_add_up_logs_without_a_summary(qualify, tmp_path):
     assert load_script("figures", tmp_path).Logs("first", "second").count("operations") == "1,107"
 
 
-@pytest.mark.parametrize(("changed", "is_same_program"), [("README.md", True), ("main.cpp", False)])
-def test_published_benchmarks_measure_one_program(qualify, tmp_path, changed, is_same_program):
-    for step, file in (("bench-one-node", "main.cpp"), ("bench-latency", changed)):
-        subprocess.run(f"echo {step} >{file} && git add . && {COMMIT}", shell=True, cwd=qualify.TREE, check=True)
+@pytest.mark.parametrize(("version", "machine", "is_published"), [("1.2.3", "one", True), ("1.2.4", "one", False), ("1.2.3", "other", False)])
+def test_published_benchmarks_measure_one_release_on_one_machine(qualify, tmp_path, version, machine, is_published):
+    for step, release, where in (("bench-one-node", "1.2.3", "one"), ("bench-latency", version, machine)):
+        (qualify.TREE / "meson.build").write_text(f"project('covey',\n  version: '{release}',\n  meson_version: '>=1.0')\n")
+        subprocess.run(f"git add . && {COMMIT}", shell=True, cwd=qualify.TREE, check=True)
+        qualify.machine = lambda where=where: f"{where} processor"
         qualify.steps[step] = r"printf 'progress\n| load | Covey |\n|---|---|\n| GET | 1,234 |\n'"
         qualify.main([step])
     figures = load_script("figures", tmp_path)
-    if is_same_program:
+    if is_published:
         assert figures.printed_table("latency") == "| load | Covey |\n| --- | --- |\n| GET | 1,234 |"
+        assert "release 1.2.3 on one machine with one processor" in figures.benchmark_origin()
     else:
-        with pytest.raises(figures.NoFigures, match="different programs"):
+        with pytest.raises(figures.NoFigures, match="different releases or machines"):
             figures.printed_table("latency")
-
-
-def test_builds_are_named_by_version_and_date(qualify, tmp_path):
-    (qualify.TREE / "meson.build").write_text("project('covey',\n  version: '1.2.3',\n  meson_version: '>=1.0')\n")
-    for day in (2, 4):
-        subprocess.run(f"git add . && GIT_COMMITTER_DATE=2027-01-0{day}T12:00:00Z {COMMIT}", shell=True, cwd=qualify.TREE, check=True)
-    figures = load_script("figures", tmp_path)
-    assert figures.version_and_date("HEAD") == "1.2.3 dated 2027-01-04"
-    assert figures.version_and_date("HEAD", "HEAD~") == "1.2.3 dated 2027-01-02 to 2027-01-04"
