@@ -1,6 +1,6 @@
 namespace: covey
 name: cluster
-version: 1.1.0
+version: 1.2.0
 readme: README.md
 authors:
   - The Covey project

@@ -18,7 +18,7 @@ def test_it_can_be_built_and_installed(tmp_path):
     installed = dict(os.environ, ANSIBLE_COLLECTIONS_PATH=str(tmp_path))
     for command in (["ansible-galaxy", "collection", "build", "--output-path", str(tmp_path), COLLECTION],
                     ["ansible-galaxy", "collection", "install", "--offline", "--collections-path", str(tmp_path),
-                     str(tmp_path / "covey-cluster-1.1.0.tar.gz")],
+                     str(tmp_path / "covey-cluster-1.2.0.tar.gz")],
                     ["ansible-playbook", "--syntax-check", "-i", os.path.join(COLLECTION, "examples", "three-sites.yml"), "covey.cluster.site"]):
         subprocess.run(command, env=installed, cwd=tmp_path, check=True)
 
