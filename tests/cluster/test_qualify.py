@@ -111,7 +111,7 @@ def test_figures_add_up_logs_without_a_summary(qualify, tmp_path):
 
 
 @pytest.mark.parametrize(("version", "machine", "is_published"), [("1.2.3", "one", True), ("1.2.4", "one", False), ("1.2.3", "other", False)])
-def test_published_benchmarks_measure_one_release_on_one_machine(qualify, tmp_path, version, machine, is_published):
+def test_a_table_measures_one_release_on_one_machine(qualify, tmp_path, version, machine, is_published):
     for step, release, where in (("bench-one-node", "1.2.3", "one"), ("bench-latency", version, machine)):
         (qualify.TREE / "meson.build").write_text(f"project('covey',\n  version: '{release}',\n  meson_version: '>=1.0')\n")
         subprocess.run(f"git add . && {COMMIT}", shell=True, cwd=qualify.TREE, check=True)
@@ -119,9 +119,9 @@ def test_published_benchmarks_measure_one_release_on_one_machine(qualify, tmp_pa
         qualify.steps[step] = r"printf 'progress\n| load | Covey |\n|---|---|\n| GET | 1,234 |\n'"
         qualify.main([step])
     figures = load_script("figures", tmp_path)
+    block = (lambda _, log: figures.printed_table(log), "one-node", "latency")
     if is_published:
-        assert figures.printed_table("latency") == "| load | Covey |\n| --- | --- |\n| GET | 1,234 |"
-        assert "release 1.2.3 on one machine with one processor" in figures.benchmark_origin()
+        assert figures.measured(*block) == "| load | Covey |\n| --- | --- |\n| GET | 1,234 |\n\n*Release 1.2.3 on one processor.*"
     else:
         with pytest.raises(figures.NoFigures, match="different releases or machines"):
-            figures.printed_table("latency")
+            figures.measured(*block)
