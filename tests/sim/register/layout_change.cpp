@@ -67,6 +67,10 @@ Task<void> RegisterCluster::change_layout(SimRng& rng) {
   size_t copies = rng.chance(0.1) ? 1 : std::min<size_t>(nodes_.size(), 3);
   joint->next->copies = static_cast<uint32_t>(copies);
   joint->next->assignment = draw_assignment(rng, nodes_.size(), copies);
+  joint->next->since.assign(kSimPartitions, {});
+  for (PartitionId p = 0; p < kSimPartitions; ++p)
+    for (const NodeId& node : joint->next->replicas(p))
+      joint->next->since[p].push_back(joint->current.tenure(p, node).value_or(joint->epoch));
   note("joint");
   co_await spread(joint, rng);
   if (compares_ || chains_run_) {

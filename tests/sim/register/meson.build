@@ -6,4 +6,6 @@ test('register_sim', register_sim, args: ['--seeds', '200', '--seed', '1'], suit
 test('register_bound', register_sim, args: ['--bound', '--seeds', '200', '--seed', '1'], suite: 'sim', timeout: 600)
 test('register_sites', register_sim, args: ['--sites', '--seeds', '200', '--seed', '1'], suite: 'sim', timeout: 600)
 test('register_leases', register_sim, args: ['--leases', '--seeds', '200', '--seed', '1'], suite: 'sim', timeout: 600)
+# A node missed the one epoch in which it was not a replica.
+test('register_leases_450553696982', register_sim, args: ['--leases', '--seeds', '1', '--seed', '450553696982'], suite: 'sim')
 test('register_rollback', register_sim, args: ['--rollback', '--seeds', '100', '--seed', '1'], suite: 'sim', timeout: 600)

@@ -1,7 +1,5 @@
 #include "tests/sim/register/node.h"
 
-#include <algorithm>
-
 #include "store/meta/keyspace.h"
 #include "store/register/walk.h"
 
@@ -105,11 +103,9 @@ Task<void> RegisterNode::adopt(std::shared_ptr<const LayoutState> layout) {
   std::shared_ptr<const LayoutState> old = topology.layout();
   if (layout->epoch <= old->epoch) co_return;
   for (PartitionId p = 0; p < layout->current.partitions(); ++p) {
-    auto holds = [this](const std::vector<NodeId>& nodes) {
-      return std::find(nodes.begin(), nodes.end(), id_) != nodes.end();
-    };
-    if (holds(replica_sets(*old, p).all()) && !holds(replica_sets(*layout, p).all()))
-      left_.insert(p);
+    // As in LayoutRegister: the node may have left and returned in the epochs that it missed.
+    const std::optional<uint32_t> before = old->tenure(p, id_);
+    if (before && before != layout->tenure(p, id_)) left_.insert(p);
   }
   topology.adopt(std::move(layout));
   if (!now) co_return;
