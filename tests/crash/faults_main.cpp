@@ -171,6 +171,10 @@ class Trial {
       return "";
     }
     if (recorder.struck()) ++tally.went_on;
+    // A file that failed to open counts as missing until the node's periodic job has tried it
+    // again.
+    if (const auto looked = store.loop().run(store.segments().watch().look_at_changes()); !looked)
+      return "the segment files cannot be checked: " + to_string(looked.error());
     // It goes on, so everything is readable, and there is space again: it takes writes.
     Seen seen;
     std::string trouble = check_store(store, expected_, recorder.now(), seen);
