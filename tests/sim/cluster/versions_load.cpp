@@ -53,6 +53,8 @@ Task<Status> VersionsLoad::make_bucket() {
 void VersionsLoad::mislead_a_clock() {
   const Knobs& knobs = world_.knobs;
   if (!knobs.has(Fault::kClockJump) || knobs.nodes < 3 || !knobs.changes.empty()) return;
+  // The other clocks would expire every transfer of an import that is slower than their pause.
+  if (knobs.import.drawn && knobs.sites > 1) return;
   auto ten_years = std::chrono::milliseconds(24h) * 3650;
   world_.nodes[rng_.below(knobs.nodes)]->host.clock.jump_wall(rng_.chance(0.5) ? ten_years
                                                                                : -ten_years);
