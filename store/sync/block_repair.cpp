@@ -182,7 +182,8 @@ Task<Status> BlockRepair::check_rows(PartitionId partition, std::set<std::string
                                      TimePoint deadline) {
   const Replicas replicas = replicas_of(topology_, partition);
   if (!replicas.self_keeps_blocks) co_return fail(ErrorCode::kStale, "the layout has changed");
-  CatchUp run = begin(partition, replicas, deadline);
+  // As in catch_up(), a step with blocks that no replica can supply must finish eventually.
+  CatchUp run = begin(partition, replicas, deadline + kFruitlessExtension * fruitless_[partition]);
   run.place = std::make_unique<Place>();
   // Coding needs every replica, so this one has missed none.
   for (const NodeId& node : run.others) run.place->cut[node].whole = true;
@@ -201,6 +202,8 @@ Task<Status> BlockRepair::check_rows(PartitionId partition, std::set<std::string
     }
     run.report = {};
     Status done = co_await check_named(run, std::move(some), 0);
+    const bool is_fruitless = done.is(ErrorCode::kTimeout) && run.report.blocks_fetched == 0;
+    fruitless_[partition] = is_fruitless ? std::min(fruitless_[partition] + 1, kFruitlessMax) : 0;
     const bool unfetched = !done && run.report.blocks_fetched < run.report.blocks_missing;
     // An online replica that fails to answer once is no reason to check the whole partition.
     const bool lacking = run.place->lacking && (done || !all_alive(topology_, run.others));

@@ -181,6 +181,7 @@ class BlockRepair {
   HandOver hand_over_;
   BlockChecks checks_;
   std::map<PartitionId, std::unique_ptr<Place>> places_;  // of calls that ran out of time
+  std::map<PartitionId, int> fruitless_;                  // as Place::fruitless, for check_rows()
   Progress progress_;
 };
 

@@ -714,7 +714,8 @@ TEST_CASE("block repair: a partition is not complete after a fetch for a changed
       c.nodes[0].service->transfer().arrivals().take_turn(key, c.loop.after(seconds(1))));
   EXPECT(check().is(ErrorCode::kTimeout));
   EXPECT(c.repair->checks().gaps().unchecked.contains(kHome));
-  stalled.reset();
+  // A call that has fetched nothing gives the next one more time.
+  c.loop.schedule(c.loop.after(seconds(8)), [&] { stalled.reset(); });
   EXPECT(check());
   EXPECT(c.held(0) == kBlocks);
 }
