@@ -66,7 +66,7 @@ class ControlStore : public ControlTables, public PeerHandler {
   MissedPushes& missed() { return missed_; }
   // One comparison with one node: pulls what it has and we lack, pushes nothing. `epoch` not 0:
   // kUnavailable if the other one works under another layout. What was pulled is durable.
-  // It needs no deadline, because each call to the peer has its own limit.
+  // The deadline is optional, because each call to the peer has its own limit.
   Task<Status> sync_with(NodeId peer, uint32_t epoch = 0, TimePoint deadline = kNoDeadline);
   // While the layout changes: this node has every row that was acknowledged before. Errors:
   // kUnavailable (no majority of the current members answers).
