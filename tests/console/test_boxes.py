@@ -44,6 +44,17 @@ def test_the_network_is_drawn(tab, carol):
     tab.check_looks("boxes-network")
 
 
+def test_a_single_node_asks_for_a_backup_of_its_secret(new_tab, tmp_path):
+    with OwnNode(tmp_path, broadcast="false") as node:
+        set_lines(node.config, console_listen=node.listen("console"), gossip_listen=f'"127.0.0.1:{node.port("gossip") + 1}"')
+        key = node.start().new_key("owner")
+        assert node.covey("user", "policy", "put", "owner", "covey-admin").returncode == 0
+        tab = new_tab(node.port("console")).sign_in(key)
+        expect(tab.section("Notices")).to_contain_text("covey secret confirm")
+        assert node.covey("secret", "confirm", stdin=node.covey("secret", "show").stdout).returncode == 0
+        expect(tab.section("Notices")).not_to_contain_text("secret")
+
+
 @pytest.mark.long
 def test_the_pages_follow_as_one_box_after_the_other_dies(cluster, tab, bucket):
     tab.shows("Your data is safe: every file is stored on 3 nodes")
@@ -81,6 +92,7 @@ def test_the_pages_follow_as_one_box_after_the_other_dies(cluster, tab, bucket):
 
 @pytest.mark.long
 def test_a_box_joins_by_the_qr_code_and_leaves_and_another_is_replaced(cluster, tab, bucket, tmp_path):
+    """Keep this test last, because the cluster cannot become healthy without the replacement of node3."""
     bucket.put("kept", bytes(1 << 20))
     tab.click("Nodes", "Invite a node")
     picture = PIL.Image.open(io.BytesIO(tab.page.locator(".qr").screenshot(caret="initial")))
@@ -116,14 +128,3 @@ def test_a_box_joins_by_the_qr_code_and_leaves_and_another_is_replaced(cluster, 
         tab.click("Home")
         tab.shows("Your data is safe")
     assert bucket.get("kept") == bytes(1 << 20)
-
-
-def test_a_single_node_asks_for_a_backup_of_its_secret(new_tab, tmp_path):
-    with OwnNode(tmp_path, broadcast="false") as node:
-        set_lines(node.config, console_listen=node.listen("console"), gossip_listen=f'"127.0.0.1:{node.port("gossip") + 1}"')
-        key = node.start().new_key("owner")
-        assert node.covey("user", "policy", "put", "owner", "covey-admin").returncode == 0
-        tab = new_tab(node.port("console")).sign_in(key)
-        expect(tab.section("Notices")).to_contain_text("covey secret confirm")
-        assert node.covey("secret", "confirm", stdin=node.covey("secret", "show").stdout).returncode == 0
-        expect(tab.section("Notices")).not_to_contain_text("secret")
