@@ -7,6 +7,7 @@ from local import NO_DISK_WARNING, LocalCluster, local_netns, running, wait_unti
 
 numbers = itertools.count(1)
 NETNS = ("test_partition", "test_history")  # they share the names and addresses of the namespaces
+CLUSTER_PER_RELEASE = ("test_old_data", "test_old_work")
 
 
 @pytest.fixture(scope="module")
@@ -42,4 +43,6 @@ def pytest_configure(config):
 def pytest_collection_modifyitems(items):
     """With several workers (pytest-xdist): a file's tests stay together, those of network namespaces one after the other."""
     for item in items:
-        item.add_marker(pytest.mark.xdist_group("netns" if item.module.__name__ in NETNS else item.module.__name__))
+        name = item.module.__name__
+        group = "netns" if name in NETNS else f"{name}-{item.callspec.id}" if name in CLUSTER_PER_RELEASE else name
+        item.add_marker(pytest.mark.xdist_group(group))
