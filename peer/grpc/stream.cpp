@@ -20,7 +20,7 @@ Status FrameQueue::append(const wire::Entry& entry) {
   if (closed_) return fail(ErrorCode::kUnavailable, "the connection to the peer was closed");
   if (queued_bytes_ + size > kStreamQueueBytesMax)
     return fail(ErrorCode::kOverloaded, "the send queue for this peer is full");
-  if (chunks_.empty() || chunks_.back().bytes.size() + size > kFrameBytes)
+  if (chunks_.empty() || chunks_.back().bytes.size() + size > kStreamFrameBytes)
     chunks_.emplace_back().bytes.reserve(last_frame_bytes_);  // growing would copy it several times
   Chunk& chunk = chunks_.back();
   const size_t before = chunk.bytes.size();
@@ -39,7 +39,7 @@ GrpcBuffer FrameQueue::begin_write() {
   Chunk chunk = std::move(chunks_.front());
   chunks_.pop_front();
   queued_bytes_ -= chunk.bytes.size();
-  last_frame_bytes_ = std::min<size_t>(chunk.bytes.size(), kFrameBytes);
+  last_frame_bytes_ = std::min<size_t>(chunk.bytes.size(), kStreamFrameBytes);
   if (chunk.last_id > sent_through_) sent_through_ = chunk.last_id;
   writing_ = true;
   lock.unlock();
