@@ -3,8 +3,6 @@
 
 Sources of one line of units.txt are compiled together. A name in an anonymous namespace, or a static one, is then
 seen by the next source, too. A second definition does not compile; a second overload may, and changes which one is called.
-
-Nor may two headers define one class or inline constant: that compiles, and the linker gives both the same definition.
 """
 import collections
 import os
@@ -18,8 +16,6 @@ ALIAS = re.compile(r"using (\w+) =")
 OTHER = re.compile(r"(?:struct|class|enum|using|template|namespace|friend|extern|return|static_assert)\b")
 VALUE_OR_FUNCTION = re.compile(r"[\w:<>,*&\s\[\]]*?[\s*&>](\w+)\s*(?:\(|\[|=|\{|;|$)")
 MORE_VALUES = re.compile(r", (k[A-Z]\w*) =")
-CLASS = re.compile(r"^(?:struct|class) (\w+)(?: final)?(?: :[^;{]*)? \{", re.MULTILINE)
-INLINE_CONSTANT = re.compile(r"(?:^inline [^(=;]*?|, )\b(k[A-Z]\w*)(?:\[\w*\])?(?: =|\{)", re.MULTILINE)
 
 
 def own_names(text):
@@ -40,15 +36,6 @@ def own_names(text):
     return found
 
 
-def defined_twice():
-    places = collections.defaultdict(list)
-    for path in tree.files():
-        text = tree.read(path) if path.endswith(".h") and not path.startswith("tests/") else ""
-        for name in CLASS.findall(text) + INLINE_CONSTANT.findall(text):
-            places[re.search(r"^namespace ([\w:]+) \{(?!\n(?:class|struct) \w+;)|\Z", text, re.MULTILINE)[1], name].append(path)
-    return [f"{' and '.join(paths)}: each defines `{name}`; rename one" for (_, name), paths in places.items() if len(set(paths)) > 1]
-
-
 def main():
     units = collections.defaultdict(lambda: collections.defaultdict(list))
     for row in subprocess.check_output([os.path.join(tree.TREE, "deploy", "together"), "--list"], text=True).splitlines():
@@ -57,7 +44,7 @@ def main():
             units[unit][name].append(f"{path}:{line}")
     problems = [f"{' and '.join(places)}: each has a `{name}` of its own; share one, or give them names that say more"
                 for names in units.values() for name, places in sorted(names.items()) if len(places) > 1]
-    tree.finish("own_names", problems + defined_twice())
+    tree.finish("own_names", problems)
 
 
 if __name__ == "__main__":

@@ -56,7 +56,7 @@ void Pusher::start_sends() {
   while (!stopping_ && deps_.runtime.clock.now() >= breaker_.not_before()) {
     const bool probes = !sink_ || breaker_.is_open();
     if (under_way_ >= (probes ? 1 : sink_->sends_max())) return;
-    std::vector<Ticket> tickets = deps_.take(*target_, probes ? 1 : sink_->batch_max());
+    std::vector<EventTicket> tickets = deps_.take(*target_, probes ? 1 : sink_->batch_max());
     if (tickets.empty()) return;
     if (!sink_) sink_ = deps_.make_sink(*target_);
     last_sent_ = deps_.runtime.clock.now();
@@ -65,10 +65,10 @@ void Pusher::start_sends() {
   }
 }
 
-Task<void> Pusher::send(std::shared_ptr<EventSink> sink, std::vector<Ticket> tickets) {
+Task<void> Pusher::send(std::shared_ptr<EventSink> sink, std::vector<EventTicket> tickets) {
   std::vector<rows::Event> events;
   events.reserve(tickets.size());
-  for (Ticket& one : tickets) events.push_back(std::move(one.handed.event));
+  for (EventTicket& one : tickets) events.push_back(std::move(one.handed.event));
   const uint64_t failures = breaker_.failures();
   const std::vector<SendOutcome> outcomes = co_await sink->send(std::move(events));
   CHECK(outcomes.size() == tickets.size());

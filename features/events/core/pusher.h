@@ -14,7 +14,7 @@
 namespace covey {
 
 // An event that an outbox has handed out.
-struct Ticket {
+struct EventTicket {
   StreamName stream;
   Outbox::Handed handed;
 };
@@ -25,9 +25,10 @@ class Pusher {
     Runtime runtime;
     const EventTargets& targets;
     SinkMaker make_sink;
-    std::function<std::vector<Ticket>(const rows::TargetRow& target, size_t most)> take;
+    std::function<std::vector<EventTicket>(const rows::TargetRow& target, size_t most)> take;
     // As Outbox::sent.
-    std::function<bool(const std::string& target, const Ticket& ticket, const SendOutcome&)> sent;
+    std::function<bool(const std::string& target, const EventTicket& ticket, const SendOutcome&)>
+        sent;
   };
   // Everything in `deps` outlives it.
   Pusher(const Deps& deps, std::string target)
@@ -45,7 +46,7 @@ class Pusher {
  private:
   void follow_target();
   void start_sends();
-  Task<void> send(std::shared_ptr<EventSink> sink, std::vector<Ticket> tickets);
+  Task<void> send(std::shared_ptr<EventSink> sink, std::vector<EventTicket> tickets);
 
   const Deps& deps_;
   const std::string name_;

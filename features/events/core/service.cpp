@@ -148,7 +148,8 @@ void EventService::hand_out(const rows::EventCall& call, rows::EventAnswer& answ
   const TargetRef queue = deps_.targets.find(call.target());
   if (!queue || queue->kind() != rows::TargetRow::QUEUE) return;
   const size_t most = std::min<size_t>(call.most(), kReceivedMax);
-  for (Ticket& one : teller_.receive(*queue, most, std::chrono::milliseconds(call.hidden_ms()))) {
+  for (EventTicket& one :
+       teller_.receive(*queue, most, std::chrono::milliseconds(call.hidden_ms()))) {
     rows::QueueMessage& message = *answer.add_messages();
     *message.mutable_event() = std::move(one.handed.event);
     message.set_receipt(Receipt{node_tag(deps_.peers.self()), one.stream, one.handed.id}.text());

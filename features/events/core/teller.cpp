@@ -25,7 +25,7 @@ Teller::Teller(Runtime runtime, RegisterService& registers, const EventTargets& 
       return outbox.to_send(left, at);
     });
   };
-  pusher_deps_.sent = [this](const std::string& target, const Ticket& ticket,
+  pusher_deps_.sent = [this](const std::string& target, const EventTicket& ticket,
                              const SendOutcome& outcome) { return sent(target, ticket, outcome); };
 }
 
@@ -91,9 +91,9 @@ void Teller::ready(const std::string& target, const StreamName& stream) {
   pusher_scope_.spawn(pusher->run());
 }
 
-std::vector<Ticket> Teller::take(const rows::TargetRow& target, size_t most,
-                                 const HandOut& hand_out) {
-  std::vector<Ticket> tickets;
+std::vector<EventTicket> Teller::take(const rows::TargetRow& target, size_t most,
+                                      const HandOut& hand_out) {
+  std::vector<EventTicket> tickets;
   Ready& ready = ready_[target.name()];
   while (tickets.size() < most && !ready.streams.empty()) {
     auto next = ready.streams.upper_bound(ready.last);
@@ -110,7 +110,8 @@ std::vector<Ticket> Teller::take(const rows::TargetRow& target, size_t most,
   return tickets;
 }
 
-bool Teller::sent(const std::string& target, const Ticket& ticket, const SendOutcome& outcome) {
+bool Teller::sent(const std::string& target, const EventTicket& ticket,
+                  const SendOutcome& outcome) {
   StreamWorker* worker = find(ticket.stream);
   Outbox* outbox = worker ? worker->kept_outbox(target) : nullptr;
   if (!outbox) return outcome.kind != SendOutcome::Kind::kAway;
@@ -122,7 +123,8 @@ bool Teller::sent(const std::string& target, const Ticket& ticket, const SendOut
 
 // ---- queues
 
-std::vector<Ticket> Teller::receive(const rows::TargetRow& queue, size_t most, Duration hidden) {
+std::vector<EventTicket> Teller::receive(const rows::TargetRow& queue, size_t most,
+                                         Duration hidden) {
   return take(queue, most, [hidden](Outbox& outbox, size_t left, const OutboxTime& at) {
     return outbox.receive(left, hidden, at);
   });

@@ -29,7 +29,7 @@ class Teller {
   Task<void> stop();
 
   // Of the messages that this node has for the queue.
-  std::vector<Ticket> receive(const rows::TargetRow& queue, size_t most, Duration hidden);
+  std::vector<EventTicket> receive(const rows::TargetRow& queue, size_t most, Duration hidden);
   // As Events::finish.
   bool finish(const std::string& queue, const StreamName& stream, uint64_t id,
               std::optional<Duration> hidden);
@@ -69,8 +69,9 @@ class Teller {
   void wake(const StreamName& stream);
   Task<void> run_worker(StreamName stream);
   void ready(const std::string& target, const StreamName& stream);
-  std::vector<Ticket> take(const rows::TargetRow& target, size_t most, const HandOut& hand_out);
-  bool sent(const std::string& target, const Ticket& ticket, const SendOutcome& outcome);
+  std::vector<EventTicket> take(const rows::TargetRow& target, size_t most,
+                                const HandOut& hand_out);
+  bool sent(const std::string& target, const EventTicket& ticket, const SendOutcome& outcome);
 
   Runtime runtime_;
   RegisterService& registers_;

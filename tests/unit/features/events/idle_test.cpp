@@ -112,7 +112,7 @@ TEST_CASE_FIXTURE(IdleStreams, "an idle stream reports a change, tells it and sa
   put_into(7);
   EXPECT(teller.reports().at(0).waiting() == 1);
   loop.run_for(2s);
-  const std::vector<Ticket> got = teller.receive(queue, 10, 30s);
+  const std::vector<EventTicket> got = teller.receive(queue, 10, 30s);
   REQUIRE(got.size() == 1);
   EXPECT(teller.finish("q", got[0].stream, got[0].handed.id, std::nullopt));
   loop.run_for(10s);
