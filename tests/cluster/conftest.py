@@ -41,7 +41,10 @@ def pytest_configure(config):
 
 
 def pytest_collection_modifyitems(items):
-    """With several workers (pytest-xdist): a file's tests stay together, those of network namespaces one after the other."""
+    """With several workers (pytest-xdist): a file's tests stay together, those of network namespaces one after the other.
+
+    The files in CLUSTER_PER_RELEASE are split by release, which must be the only parameter of their tests.
+    """
     for item in items:
         name = item.module.__name__
         group = "netns" if name in NETNS else f"{name}-{item.callspec.id}" if name in CLUSTER_PER_RELEASE else name
