@@ -17,8 +17,8 @@ runs = pytest.mark.parametrize("run", range(LONG))
 reads = pytest.mark.parametrize("local_reads", ["off", "on"])
 
 
-def seed_of_run():
-    seed = int(os.environ.get("COVEY_SEED") or random.randrange(1 << 32))
+def seed_of_run(run):
+    seed = int(os.environ.get("COVEY_SEED") or random.randrange(1 << 32)) + run  # with a given seed, the runs must still differ
     print(f"COVEY_SEED={seed}")
     return seed
 
@@ -50,7 +50,7 @@ def clients_of(cluster, bucket, seed, local_reads):
 @reads
 def test_a_random_history_is_linearizable(five, run, local_reads):
     five.heal()
-    seed = seed_of_run()
+    seed = seed_of_run(run)
     clients = clients_of(five, f"history-{run}-{local_reads}", seed, local_reads)
     nemesis = Nemesis(five, seed, clients.now)
     try:
@@ -115,7 +115,7 @@ def may_be_unplugged(cluster, k):
 @reads
 def test_the_layout_changes_meanwhile(three, run, local_reads):
     """From three nodes to five; one is drained, one dies and is removed; all the time links part and nodes hang."""
-    seed = seed_of_run()
+    seed = seed_of_run(run)
     clients = clients_of(three, "history", seed, local_reads)
     nemesis = Nemesis(three, seed, clients.now, long=(0.5, 3.0), quiet=(2.0, 4.0))
     enough = threading.Event()
