@@ -51,7 +51,7 @@ def table():
 def test_duckdb(duck, bucket):
     duck().execute(f"COPY (SELECT range AS number, 'p' || range % 3 AS part FROM range({ROWS})) "
                    f"TO 's3://{bucket}/t.parquet' (FORMAT parquet, ROW_GROUP_SIZE 20000)")
-    count, total = duck().sql(f"SELECT count(*), sum(number) FROM 's3://{bucket}/t.parquet'").fetchone()
+    [(count, total)] = duck().sql(f"SELECT count(*), sum(number) FROM 's3://{bucket}/t.parquet'").fetchall()
     assert (count, total) == (ROWS, expected_sum())
     # Only the row groups that matter are read: ranges.
     assert duck().sql(f"SELECT part FROM 's3://{bucket}/t.parquet' WHERE number = 150000").fetchall() == [("p0",)]
@@ -119,7 +119,7 @@ def test_each_reads_the_others(duck, arrow, nodes, bucket, table):
     pq.write_table(table, f"{bucket}/x/arrow.parquet", filesystem=arrow())
     pl.from_arrow(table).write_parquet(f"s3://{bucket}/x/polars.parquet", storage_options=nodes.storage_options())
     duck().execute(f"COPY (FROM 's3://{bucket}/x/arrow.parquet') TO 's3://{bucket}/x/duckdb.parquet' (FORMAT parquet)")
-    assert duck().sql(f"SELECT sum(number) FROM 's3://{bucket}/x/*.parquet'").fetchone() == (3 * expected_sum(),)
+    assert duck().sql(f"SELECT sum(number) FROM 's3://{bucket}/x/*.parquet'").fetchall() == [(3 * expected_sum(),)]
     for name in ("arrow", "polars", "duckdb"):
         read = pl.read_parquet(f"s3://{bucket}/x/{name}.parquet", storage_options=nodes.storage_options())
         assert read["number"].sum() == expected_sum()
