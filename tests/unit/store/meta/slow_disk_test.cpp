@@ -159,7 +159,8 @@ TEST_CASE("an evicted page counts as cold after 5 ms, and at once while a disk i
   const auto page = static_cast<uint64_t>(::sysconf(_SC_PAGESIZE));
   const uint64_t pages = 64;
   const int flags = MAP_PRIVATE | MAP_ANONYMOUS;
-  void* memory = ::mmap(nullptr, pages * page, PROT_WRITE, flags | MAP_POPULATE, -1, 0);
+  const int access = PROT_READ | PROT_WRITE;  // QEMU's mincore() fails on unreadable pages
+  void* memory = ::mmap(nullptr, pages * page, access, flags | MAP_POPULATE, -1, 0);
   REQUIRE(memory != MAP_FAILED);
   const LmdbMap map{.base = static_cast<const char*>(memory), .page_bytes = page, .pages = pages};
   std::vector<ColdRow> cold;
@@ -167,7 +168,7 @@ TEST_CASE("an evicted page counts as cold after 5 ms, and at once while a disk i
   residency.note_in(&cold, TimePoint() + 1s);
   EXPECT(residency.has(map, 0, page));
   // A new mapping at the same address has no resident pages.
-  REQUIRE(::mmap(memory, pages * page, PROT_WRITE, flags | MAP_FIXED, -1, 0) == memory);
+  REQUIRE(::mmap(memory, pages * page, access, flags | MAP_FIXED, -1, 0) == memory);
   SUBCASE("later") { residency.note_in(&cold, TimePoint() + 1s + 5ms); }
   SUBCASE("slow disk") { residency.forget(); }
   EXPECT_FALSE(residency.has(map, 0, page));
