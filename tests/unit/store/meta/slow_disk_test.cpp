@@ -160,8 +160,9 @@ TEST_CASE("an evicted page counts as cold after 5 ms, and at once while a disk i
   const uint64_t pages = 64;
   const int flags = MAP_PRIVATE | MAP_ANONYMOUS;
   const int access = PROT_READ | PROT_WRITE;  // QEMU's mincore() fails on unreadable pages
-  void* memory = ::mmap(nullptr, pages * page, access, flags | MAP_POPULATE, -1, 0);
+  void* memory = ::mmap(nullptr, pages * page, access, flags, -1, 0);
   REQUIRE(memory != MAP_FAILED);
+  *static_cast<char*>(memory) = 1;  // makes the first page resident
   const LmdbMap map{.base = static_cast<const char*>(memory), .page_bytes = page, .pages = pages};
   std::vector<ColdRow> cold;
   LmdbResidency residency;
