@@ -160,6 +160,7 @@ Task<Result<Blob>> BlockReads::read_elsewhere(PartitionId home, BlockMessage mes
     coverage_.keeper_first(key, nodes), add_computing(nodes, 0);
   Gather<Result<Blob>> reads;
   size_t seen = 0, missing = 0;  // of the answers
+  size_t given_up = 0;           // the first nodes, which a probe found not worth waiting for
   TimePoint late = runtime_.clock.now(), doubt = runtime_.clock.after(kDoubtAfter);
   const Duration patience = deadline - late;
   while (true) {
@@ -172,7 +173,7 @@ Task<Result<Blob>> BlockReads::read_elsewhere(PartitionId home, BlockMessage mes
       add_computing(nodes, reads.asked());
     }
     const size_t asked = reads.asked();
-    if (asked == nodes.size() && reads.complete()) break;
+    if (asked == nodes.size() && (reads.complete() || given_up == asked)) break;
     if (asked < nodes.size() && (reads.complete() || runtime_.clock.now() >= late)) {
       late = runtime_.clock.after(late_after(nodes, asked, message.size));
       const NodeId& node = nodes[asked];
@@ -194,8 +195,8 @@ Task<Result<Blob>> BlockReads::read_elsewhere(PartitionId home, BlockMessage mes
     if (runtime_.clock.now() < doubt) continue;
     doubt = runtime_.clock.after(kDoubtAfter);  // from when they are asked
     const bool slow = co_await is_worth_waiting(reads.silent(), key, ours);
-    if (slow || seen < reads.answers().size()) continue;
-    if (all_asked) break;
+    if (slow) continue;
+    given_up = reads.asked();
     late = runtime_.clock.now();
   }
   if (missing == nodes.size())

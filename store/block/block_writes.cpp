@@ -146,13 +146,15 @@ Task<bool> BlockWrites::quorum_answers(ReplicaSets sets, std::vector<NodeId> hav
     if (taken == copies_taken_.end() || now - taken->second.at >= kStalledAfter)
       end_lost_turns(node, now);
   }
-  // Who has answered meanwhile is heard next; who takes other copies answers, too. A copy in pieces
-  // does not show that: it ends with its last lost piece, which may be seconds after its answer.
+  // A node that has stored this block meanwhile answers, too, and so does one that takes other
+  // copies. A copy in pieces does not show that: it ends with its last lost piece, which may be
+  // seconds after its answer.
+  const std::vector<NodeId> stored = delivery->copies.who(succeeded);
   for (const NodeId& node : waiting) {
     auto taken = copies_taken_.find(node);
     bool takes = taken != copies_taken_.end() && taken->second.at >= recently &&
                  !has_node(delivery->in_pieces, node) && may_still_take(node, *delivery);
-    if (takes || !has_node(delivery->copies.silent(), node)) there.push_back(node);
+    if (takes || has_node(stored, node)) there.push_back(node);
   }
   co_return sets.quorum(there);
 }
@@ -225,6 +227,7 @@ Task<Status> BlockWrites::await_quorum(ReplicaSets sets, BlockMessage message, B
   Gather<Status> copies = delivery->copies;
   Error last{ErrorCode::kUnavailable, "no replica responded", {}};
   size_t seen = 0;  // of the answers
+  bool has_quorum = true;
   auto enough = [&] {
     std::vector<NodeId> have = copies.who(succeeded);
     return sets.quorum(have) || (SEEDED_BUG("block-one-copy") && !have.empty());
@@ -239,6 +242,10 @@ Task<Status> BlockWrites::await_quorum(ReplicaSets sets, BlockMessage message, B
     }
     if (refused) send(std::exchange(later, {}), message, payload, deadline, delivery);
     if (copies.complete() || (delivery->any && hopeless(*delivery))) break;
+    if (!has_quorum) {  // checked here, so that refusals during the probe count
+      last.message = "too few replicas are responding";
+      break;
+    }
     TimePoint until = std::min(deadline, later.empty() ? doubt : patience);
     bool answered = co_await copies.more(runtime_.clock, until);
     if (answered || seen < copies.answers().size()) continue;
@@ -260,11 +267,8 @@ Task<Status> BlockWrites::await_quorum(ReplicaSets sets, BlockMessage message, B
     TimePoint now_is = runtime_.clock.now();
     if (now_is < doubt || now_is >= deadline) break;
     doubt = now_is + kDoubtAfter;  // from when they are asked: one may be cut off right after it
-    bool answers =
+    has_quorum =
         co_await quorum_answers(sets, copies.who(succeeded), {message.home, message.id}, delivery);
-    if (answers) continue;
-    last.message = "too few replicas are responding";
-    break;
   }
   if (enough()) co_return Status();
   if (delivery->any) {

@@ -256,6 +256,33 @@ TEST_CASE("blocks: whether they still answer is asked of those that have the blo
   EXPECT(last - since < seconds(4));
 }
 
+TEST_CASE("blocks: an error that arrives during the probe does not extend the wait") {
+  BlockCluster c(11, 4);
+  const TimePoint start = c.loop.now();
+  c.nodes[1].node.host.disk.faults.capacity_bytes = c.nodes[1].node.host.disk.used_bytes();
+  // The only response is the error of node 1, half a second after the probe has begun.
+  c.net.script = [&](const NodeId& from, const NodeId&, bool reply, const std::string&) {
+    std::optional<std::vector<Duration>> copies;
+    if (reply) copies.emplace();
+    if (reply && from == c.nodes[1].id && c.loop.now() < start + kDoubtAfter)
+      copies->push_back(start + kDoubtAfter + milliseconds(500) - c.loop.now());
+    return copies;
+  };
+  const BlockId id = block(1, 0);
+  const TimePoint deadline = c.loop.after(seconds(30));
+  SUBCASE("write") {
+    Blob bytes = Blob::own(BlockNode::payload(id, 20000));
+    EXPECT(c.loop.run(c.nodes[0].service->put(kHome, id, BlockNode::owner(id), bytes, deadline))
+               .is(ErrorCode::kNoSpace));
+  }
+  SUBCASE("read") {
+    EXPECT(c.loop.run(c.nodes[3].service->get(kHome, id, 0, 20000, deadline))
+               .is(ErrorCode::kUnavailable));
+  }
+  EXPECT(c.loop.now() - start < seconds(5));
+  c.net.script = nullptr;
+}
+
 TEST_CASE("blocks: damage everywhere is a loss, as soon as all have said so") {
   BlockCluster c(8);
   REQUIRE(c.put(0, block(1, 0)));
