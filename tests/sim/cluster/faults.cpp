@@ -121,6 +121,7 @@ void Faults::stall(const std::vector<SimNode*>& nodes) {
   if (world_.loop.now() < next_stall_) return;
   const TimePoint until = world_.loop.after(milliseconds(500 + rng_.below(11'500)));
   for (SimNode* node : nodes) node->host.disk.faults.stalls_until = until;
+  world_.stall_ends = until;
   next_stall_ = until + std::chrono::seconds(10);
 }
 

@@ -385,7 +385,7 @@ bool World::heal() {
   disks->mend();
   // A write that had failed before may be heard of only now, and its node stops: it is started once
   // more.
-  TimePoint echoes_until = loop.after(kEchoes);
+  const TimePoint echoes_until = std::max(loop.now(), stall_ends) + kEchoes;
   std::set<SimNode*> again;
   auto healthy = [this, echoes_until, &again] {
     std::vector<SimNode*> up = in_service();
@@ -404,7 +404,8 @@ bool World::heal() {
     return false;
   }
   // Nobody asks for anything now, so that what each node does by itself is seen.
-  for (TimePoint until = loop.after(kSettle); loop.now() < until; loop.run_for(1s)) {
+  for (const TimePoint until = std::max(loop.after(kSettle), echoes_until); loop.now() < until;
+       loop.run_for(1s)) {
     look_for_endangered();
     (void)healthy();
   }

@@ -122,6 +122,7 @@ class World {
   bool with_accounts = false;     // accounts_load.h
   // The disks stall now, and nothing else goes wrong: no request may fail.
   bool only_stalls = false;
+  TimePoint stall_ends;  // operations in progress wait until then, even if the faults end earlier
 
  private:
   bool form();
