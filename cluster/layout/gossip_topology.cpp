@@ -6,24 +6,24 @@ namespace covey {
 
 bool GossipTopology::same_zone(const NodeId& node) const {
   if (node == self()) return true;
-  const MemberView* known = gossip_.find(node);
+  const auto known = gossip_.find(node);
   return known && known->meta.zone == zone_;
 }
 
 bool GossipTopology::is_distant(const NodeId& node) const {
-  const MemberView* known = gossip_.find(node);
+  const auto known = gossip_.find(node);
   return known && known->distant;
 }
 
 uint64_t GossipTopology::free_bytes(const NodeId& node) const {
-  const MemberView* known = gossip_.find(node);
+  const auto known = gossip_.find(node);
   return known ? known->meta.free_bytes : 0;
 }
 
 // A node that has just started announces nothing yet. The other one still knows.
 Duration GossipTopology::distance(const NodeId& a, const NodeId& b) const {
   auto announced_ms = [this](const NodeId& by, const NodeId& of) -> uint16_t {
-    const MemberView* known = gossip_.find(by);
+    const auto known = gossip_.find(by);
     if (!known) return 0;
     const auto found = known->meta.distances.find(id_prefix(of));
     return found == known->meta.distances.end() ? 0 : found->second;
@@ -32,7 +32,7 @@ Duration GossipTopology::distance(const NodeId& a, const NodeId& b) const {
 }
 
 bool GossipTopology::has_distances_of(const NodeId& node) const {
-  const MemberView* known = gossip_.find(node);
+  const auto known = gossip_.find(node);
   return known && !known->meta.distances.empty();
 }
 

@@ -30,15 +30,16 @@ Gossip::Members GossipView::nodes() const {
   return nodes_;
 }
 
-const MemberView* GossipView::find(const NodeId& node) const {
+std::shared_ptr<const MemberView> GossipView::find(const NodeId& node) const {
   refresh();
   auto at = index_.find(node);
-  return at == index_.end() ? nullptr : &(*nodes_)[at->second];
+  if (at == index_.end()) return nullptr;
+  return {nodes_, &(*nodes_)[at->second]};
 }
 
 bool GossipView::alive(const NodeId& node) const {
   if (node == self_) return true;
-  const MemberView* known = find(node);
+  const auto known = find(node);
   return known && known->state <= MemberState::kSuspect;
 }
 
@@ -47,7 +48,7 @@ bool GossipView::alive(const NodeId& node) const {
 // the others alone.
 Duration GossipView::round_trip(const NodeId& node) const {
   if (node == self_) return Duration(0);
-  const MemberView* known = find(node);
+  const auto known = find(node);
   if (known && known->rtt > Duration::zero()) return known->rtt;
   Duration farthest{0};
   for (const MemberView& other : *nodes_) farthest = std::max(farthest, other.rtt);
@@ -56,7 +57,7 @@ Duration GossipView::round_trip(const NodeId& node) const {
 
 bool GossipView::silent(const NodeId& node) const {
   if (node == self_) return false;
-  const MemberView* known = find(node);
+  const auto known = find(node);
   if (known) return known->state >= MemberState::kDead;
   return clock_.now() - started_ >= kUnknownIsSilent;
 }
@@ -68,7 +69,7 @@ bool GossipView::may_inherit(const MemberView& heir, const NodeId& member) const
            std::ranges::count(seeds_, Address{host, heir.meta.gossip.port}.str()) > 0;
   };
   if (std::ranges::any_of(heir.meta.hosts, is_listed)) return true;
-  const MemberView* known = find(member);
+  const auto known = find(member);
   std::optional<Address> address;
   if (known)
     address = known->meta.gossip;

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <functional>
+#include <memory>
 #include <optional>
 #include <unordered_map>
 
@@ -28,9 +29,9 @@ class GossipView {
   const NodeId& self() const { return self_; }
   // All nodes, as of now.
   Gossip::Members nodes() const;
-  // nullptr: never heard of since this node started. Valid until the next call of any function
-  // here.
-  const MemberView* find(const NodeId& node) const;
+  // nullptr: never heard of since this node started. The result keeps its list alive, because the
+  // gossip thread can replace the list at any time.
+  std::shared_ptr<const MemberView> find(const NodeId& node) const;
 
   bool alive(const NodeId& node) const;
   Duration round_trip(const NodeId& node) const;

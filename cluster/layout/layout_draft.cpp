@@ -179,7 +179,7 @@ std::string LayoutDrafts::why_role_waits(const LayoutDraft& draft, const MemberV
     return "another node is already named " + meta.name +
            "; set a different `name` in the new node's covey.toml and restart it";
   // A gateway may be off for weeks, so only its address tells that it was wiped.
-  const MemberView* known = has_namesake ? gossip_.find(same->id) : nullptr;
+  const auto known = has_namesake ? gossip_.find(same->id) : nullptr;
   if (has_namesake && !asked && (known == nullptr || known->meta.gossip != meta.gossip))
     return "it has the same name as an offline gateway; to replace that gateway, run: " + add;
   if (is_gateway && !has_namesake && draft.gateways.size() >= kGatewaysMax)
@@ -216,7 +216,7 @@ LayoutDraft LayoutDrafts::news(bool asked) const {
   LayoutDraft draft = unchanged_draft(*state);
   draft.rebalances = asked;
   for (Member& member : draft.members) {
-    const MemberView* node = gossip_.find(member.id);
+    const auto node = gossip_.find(member.id);
     if (!node || node->state != MemberState::kAlive) continue;
     const MemberMeta& meta = node->meta;
     if (meta.name != member.name && !named(draft.members, meta.name)) {
@@ -396,7 +396,7 @@ bool LayoutDrafts::balance(LayoutDraft& draft, std::vector<uint64_t> sizes,
       .sizes = significant_sizes(joint.current, std::move(sizes), settings_.balance_from_fill),
       .epoch = joint.epoch};
   for (const Member& member : next.members) {
-    const MemberView* node = gossip_.find(member.id);
+    const auto node = gossip_.find(member.id);
     input.free_bytes.push_back(node != nullptr ? node->meta.free_bytes : 0);
   }
   if (!balance_layout(joint.current, input, next)) return false;

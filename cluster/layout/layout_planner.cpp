@@ -233,7 +233,7 @@ Task<Status> LayoutPlanner::apply(LayoutEdit wish) {
 
 // What a node gets must fit beside what it has. What leaves it is given up only afterwards.
 std::string LayoutPlanner::lack_of_space(const NodeId& id, const PlannedMoves& node) const {
-  const MemberView* known = gossip_.find(id);
+  const auto known = gossip_.find(id);
   if (!known || known->meta.capacity_bytes == 0) return {};
   const uint64_t free = known->meta.free_bytes;
   // A disk is filled in whole segments, and keeps one in reserve. If `capacity` is the limit
@@ -247,7 +247,7 @@ std::string LayoutPlanner::lack_of_space(const NodeId& id, const PlannedMoves& n
 
 void LayoutPlanner::look_for_room(LayoutPlan& plan, const NodeId& id,
                                   const PlannedMoves& node) const {
-  const MemberView* known = gossip_.find(id);
+  const auto known = gossip_.find(id);
   if (!known || known->meta.capacity_bytes == 0 || node.missing_bytes() == 0) return;
   if (std::string why = lack_of_space(id, node); !why.empty())
     return plan.problems.push_back(std::move(why));

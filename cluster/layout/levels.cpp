@@ -13,13 +13,13 @@ uint32_t LevelRise::common() const {
   uint32_t common = own_;
   for (const Member& member : layouts_.state()->current.members) {
     if (member.id == gossip_.self()) continue;
-    const MemberView* known = gossip_.find(member.id);
+    const auto known = gossip_.find(member.id);
     if (!known || known->state != MemberState::kAlive) return 0;
     common = std::min(common, known->meta.level);
   }
   // A gateway that is off holds nothing up. It needs the new release when it is back.
   for (const GatewayNode& gateway : layouts_.state()->gateways)
-    if (const MemberView* known = gossip_.find(gateway.id); known && gossip_.alive(gateway.id))
+    if (const auto known = gossip_.find(gateway.id); known && gossip_.alive(gateway.id))
       common = std::min(common, known->meta.level);
   return common;
 }

@@ -68,7 +68,7 @@ Task<void> OtherClusters::meet(MemberView node) {
 // A node that lost its folders, and knew of no peers, has created a cluster beside its own. It must
 // not answer 404 for that cluster's objects.
 void OtherClusters::retire_if_split_from(const LayoutState& theirs, const MemberView& node) {
-  const MemberView* self = gossip_.find(gossip_.self());
+  const auto self = gossip_.find(gossip_.self());
   const std::vector<Member>& members = theirs.current.members;
   if (!standing_.retired().empty() || !self || !layouts_.state()->has_only(self->id) ||
       members.size() < 2 || std::ranges::count(members, self->meta.name, &Member::name) == 0)

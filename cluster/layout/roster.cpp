@@ -11,7 +11,7 @@ std::vector<MemberStatus> Roster::members() const {
   if (!state) return list;
   auto add = [&](const Member& member) {
     MemberStatus status{member, {}};
-    if (const MemberView* known = gossip_.find(member.id)) status.gossip = *known;
+    if (const auto known = gossip_.find(member.id)) status.gossip = *known;
     list.push_back(std::move(status));
   };
   for (const Member& member : state->current.members) add(member);
@@ -66,7 +66,7 @@ Result<NamedNode> Roster::find(const std::string& name, Meant meant) const {
     in.push_back({one.member.id, one.member.name, one.gossip ? one.gossip->meta.rpc.host : ""});
   const auto state = layouts_.state();
   for (size_t i = 0; state && i < state->gateways.size(); ++i) {
-    const MemberView* known = gossip_.find(state->gateways[i].id);
+    const auto known = gossip_.find(state->gateways[i].id);
     in.push_back(
         {state->gateways[i].id, state->gateways[i].name, known ? known->meta.rpc.host : ""});
   }
