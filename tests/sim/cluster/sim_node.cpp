@@ -42,11 +42,9 @@ void check_saved_counts(Kv& kv, SegmentStore& segments) {
 Incarnation::Incarnation(SimNode& node)
     : node_(node),
       id_(node.id),
-      runtime_(node.host.runtime()),
-      disk_crashes_(node.host.disk.crashes()),
+      disk_(node.host.disk),
+      runtime_{node.host.loop, node.host.clock, node.host.rng, node.host.pool, disk_},
       jobs_(runtime_.clock) {}
-
-bool Incarnation::disk_gone() const { return node_.host.disk.crashes() != disk_crashes_; }
 
 MemberMeta Incarnation::meta() const {
   MemberMeta meta;

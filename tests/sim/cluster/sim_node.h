@@ -24,6 +24,7 @@
 #include "tests/sim/cluster/sim_datagrams.h"
 #include "tests/sim/cluster/trace.h"
 #include "tests/sim/meta/memory_target.h"
+#include "tests/sim/process_disk.h"
 #include "tests/sim/sim_host.h"
 #include "tests/sim/sim_net.h"
 
@@ -46,7 +47,7 @@ class Incarnation final : public PeerHandler {
   bool serving() const { return serving_ && !dead_; }
   bool dead() const { return dead_; }
   // The machine lost power, or the process was killed, since this one began.
-  bool disk_gone() const;
+  bool disk_gone() const { return disk_.has_ended(); }
   void die();
   bool booting = true;
   bool winding_up() const { return winding_up_; }
@@ -87,9 +88,10 @@ class Incarnation final : public PeerHandler {
 
   SimNode& node_;
   const NodeId id_;
+  ProcessDisk disk_;
   Runtime runtime_;
   bool dead_ = false, serving_ = false, winding_up_ = false, cluster_started_ = false;
-  uint64_t boot_ = 0, disk_crashes_ = 0;
+  uint64_t boot_ = 0;
   DiskWaits disk_waits_{runtime_.clock};
   std::unique_ptr<MemoryTarget> target_;
   std::unique_ptr<Kv> kv_;

@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "tests/sim/process_disk.h"
 #include "tests/sim/sim_host.h"
 #include "tests/unit/test.h"
 
@@ -51,6 +52,16 @@ TEST_CASE("synced data survives, unsynced sectors are each kept or lost") {
     seen.insert({now[0], now[512]});
   }
   EXPECT(seen.size() == 4);
+}
+
+TEST_CASE("a killed process cannot remove the files of the next one") {
+  SimDiskFixture t;
+  ProcessDisk killed(t.host.disk);
+  REQUIRE(t.loop.run(killed.open("/d/file", Disk::Open::kCreate)).has_value());
+  t.host.disk.halt();
+  ProcessDisk next(t.host.disk);
+  EXPECT(t.loop.run(killed.remove("/d/file")).is(ErrorCode::kIo));
+  EXPECT(t.loop.run(next.remove("/d/file")).has_value());
 }
 
 TEST_CASE("directory changes are sure only after sync_dir") {

@@ -1,0 +1,53 @@
+// ProcessDisk: a SimDisk as one process sees it. The coroutines of a process continue after a kill
+// or a power loss until they notice it, and must not touch the files of the next process meanwhile.
+#pragma once
+
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "tests/sim/sim_disk.h"
+
+namespace covey {
+
+class ProcessDisk final : public Disk {
+ public:
+  explicit ProcessDisk(SimDisk& disk) : disk_(disk), crashes_(disk.crashes()) {}
+
+  bool has_ended() const { return disk_.crashes() != crashes_; }
+
+  Task<Result<std::unique_ptr<File>>> open(std::string path, Open mode) override {
+    return unless_ended(disk_.open(std::move(path), mode));
+  }
+  Task<Status> rename(std::string from, std::string to) override {
+    return unless_ended(disk_.rename(std::move(from), std::move(to)));
+  }
+  Task<Status> remove(std::string path) override {
+    return unless_ended(disk_.remove(std::move(path)));
+  }
+  Task<Status> make_dir(std::string path) override {
+    return unless_ended(disk_.make_dir(std::move(path)));
+  }
+  Task<Status> sync_dir(std::string path) override {
+    return unless_ended(disk_.sync_dir(std::move(path)));
+  }
+  Task<Result<std::vector<std::string>>> list(std::string path) override {
+    return unless_ended(disk_.list(std::move(path)));
+  }
+  Task<Result<DiskSpace>> space(std::string path) override {
+    return unless_ended(disk_.space(std::move(path)));
+  }
+
+ private:
+  template <class T>
+  Task<T> unless_ended(Task<T> operation) {
+    if (has_ended()) co_return fail(ErrorCode::kIo, "simulated disk: the process has ended");
+    co_return co_await std::move(operation);
+  }
+
+  SimDisk& disk_;
+  const uint64_t crashes_;
+};
+
+}  // namespace covey
