@@ -7,13 +7,14 @@
 #include <utility>
 #include <vector>
 
-#include "tests/sim/sim_disk.h"
+#include "tests/sim/sim_host.h"
 
 namespace covey {
 
 class ProcessDisk final : public Disk {
  public:
-  explicit ProcessDisk(SimDisk& disk) : disk_(disk), crashes_(disk.crashes()) {}
+  explicit ProcessDisk(SimHost& host)
+      : loop_(host.loop), disk_(host.disk), crashes_(disk_.crashes()) {}
 
   bool has_ended() const { return disk_.crashes() != crashes_; }
 
@@ -42,10 +43,12 @@ class ProcessDisk final : public Disk {
  private:
   template <class T>
   Task<T> unless_ended(Task<T> operation) {
-    if (has_ended()) co_return fail(ErrorCode::kIo, "simulated disk: the process has ended");
-    co_return co_await std::move(operation);
+    if (!has_ended()) co_return co_await std::move(operation);
+    co_await loop_.yield();  // like every disk operation, so that work posted earlier runs first
+    co_return fail(ErrorCode::kIo, "simulated disk: the process has ended");
   }
 
+  SimLoop& loop_;
   SimDisk& disk_;
   const uint64_t crashes_;
 };

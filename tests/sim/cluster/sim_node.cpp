@@ -42,7 +42,7 @@ void check_saved_counts(Kv& kv, SegmentStore& segments) {
 Incarnation::Incarnation(SimNode& node)
     : node_(node),
       id_(node.id),
-      disk_(node.host.disk),
+      disk_(node.host),
       runtime_{node.host.loop, node.host.clock, node.host.rng, node.host.pool, disk_},
       jobs_(runtime_.clock) {}
 

@@ -56,10 +56,10 @@ TEST_CASE("synced data survives, unsynced sectors are each kept or lost") {
 
 TEST_CASE("a killed process cannot remove the files of the next one") {
   SimDiskFixture t;
-  ProcessDisk killed(t.host.disk);
+  ProcessDisk killed(t.host);
   REQUIRE(t.loop.run(killed.open("/d/file", Disk::Open::kCreate)).has_value());
   t.host.disk.halt();
-  ProcessDisk next(t.host.disk);
+  ProcessDisk next(t.host);
   EXPECT(t.loop.run(killed.remove("/d/file")).is(ErrorCode::kIo));
   EXPECT(t.loop.run(next.remove("/d/file")).has_value());
 }
