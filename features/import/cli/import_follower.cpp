@@ -47,18 +47,14 @@ Result<api::ImportState> ImportFollower::until(
 }
 
 Result<api::ImportState> ImportFollower::await(const api::ImportAttempt& stored) {
-  const uint64_t attempt = stored.attempt;
-  auto replaced = [&](const api::ImportState& state) {
-    return progress_of(state).attempt > attempt || progress_of(state).id != stored.id;
-  };
   auto answered = [&](const api::ImportState& state) {
-    if (replaced(state)) return true;
+    if (is_replaced(stored, state)) return true;
     // The import's row is removed a moment after the answer.
-    return progress_of(state).answered >= attempt && state.phase != "ending";
+    return progress_of(state).answered >= stored.attempt && state.phase != "ending";
   };
   TRY(api::ImportState state, until(answered, kImportStepAskedEvery));
   if (state.phase == "none") return state;
-  if (replaced(state))
+  if (is_replaced(stored, state))
     return fail(ErrorCode::kInvalid, "the import was changed by another command");
   if (std::string refusal = progress_of(state).refusal; !refusal.empty())
     return fail(ErrorCode::kDenied, std::move(refusal));

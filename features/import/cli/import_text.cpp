@@ -198,6 +198,13 @@ const api::ImportProgress& progress_of(const api::ImportState& state) {
   return state.progress ? *state.progress : kNone;
 }
 
+bool is_replaced(const api::ImportAttempt& request, const api::ImportState& state) {
+  const api::ImportProgress& import = progress_of(state);
+  // A start with an unknown outcome can take effect late, which resets the number of the attempt.
+  const bool is_lost = import.attempt < request.attempt && import.answered < request.attempt;
+  return is_lost || import.attempt > request.attempt || import.id != request.id;
+}
+
 bool has_all_bodies(const api::ImportState& state) {
   const api::ImportProgress& import = progress_of(state);
   return import.counted && import.far_versions == 0;

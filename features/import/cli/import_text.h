@@ -21,6 +21,8 @@ std::string check_extent_text(const api::ImportCheckReport& report);
 // All zero if there is no import.
 const api::ImportProgress& progress_of(const api::ImportState& state);
 bool has_all_bodies(const api::ImportState& state);
+// Whether another command has taken the place of this request.
+bool is_replaced(const api::ImportAttempt& request, const api::ImportState& state);
 // One line: "applications use this cluster; 62 % of the bodies are here, about 3 h left".
 std::string import_text(const api::ImportState& state);
 // What the operator does next.

@@ -170,7 +170,9 @@ Task<Result<bool>> ImportLoad::request(Action action, bool force) {
     const Phase phase = now->state.phase();
     if (action <= rows::ImportRow::SWITCH && phase >= rows::ImportState::OPEN) co_return true;
     if (action == rows::ImportRow::BACK && phase == rows::ImportState::CLOSED) co_return true;
-    if (attempt > 0 && now->import->action() != action) attempt = 0;
+    // After "the import was changed by another command", the operator repeats the request.
+    const bool is_lost = std::max(now->import->attempt(), now->state.answered()) < attempt;
+    if (is_lost || now->import->action() != action) attempt = 0;
     if (attempt > 0 && now->state.answered() >= attempt) {
       refusal_ = now->state.refusal();
       if (!ends || !refusal_.empty()) co_return refusal_.empty();

@@ -27,6 +27,19 @@ TEST_CASE("an import is at 100 % only when every body is here") {
   EXPECT_FALSE(has_all_bodies(import));
 }
 
+TEST_CASE("a command stops waiting for a request that a delayed start has replaced") {
+  const api::ImportAttempt request{"a1", 2};
+  auto import = import_message<api::ImportState>(
+      R"({"phase": "following", "id": "a1", "attempt": 2, "answered": 1})");
+  EXPECT_FALSE(is_replaced(request, import));
+  import.progress->attempt = 3u;
+  EXPECT(is_replaced(request, import));
+  import.progress->attempt = 0u;
+  EXPECT(is_replaced(request, import));
+  import.progress->answered = 2u;
+  EXPECT_FALSE(is_replaced(request, import));
+}
+
 TEST_CASE("names from the old store do not steer the terminal") {
   const auto import =
       import_message<api::ImportState>(R"({"phase": "following", "error": "\u001b[2J", "failed": 3,
