@@ -118,6 +118,7 @@ Outbox::Items::iterator Outbox::erase(Items::iterator item) {
 }
 
 void Outbox::skip_to(const Rank& cursor, bool taken_over) {
+  saved_ = std::max(saved_, cursor);
   read_ = std::max(read_, cursor);
   for (auto item = items_.begin(); item != items_.end();) {
     if (cursor < item->position) break;
@@ -131,10 +132,27 @@ void Outbox::skip_to(const Rank& cursor, bool taken_over) {
   }
 }
 
+void Outbox::rewind() {
+  for (auto item = items_.begin(); item != items_.end();) {
+    if (item->position == Rank{}) {
+      ++item;
+      continue;
+    }
+    item->may_be_stored = false;  // load() finds its row
+    item = erase(item);
+  }
+  read_ = saved_;
+}
+
 void Outbox::load(std::vector<std::pair<std::string, rows::WaitingRow>> stored) {
   outdated_ = true;
   std::set<std::pair<std::string, std::string>> there, known;
   for (const auto& [key, row] : stored) there.emplace(key, sequencer_of(row.event()));
+  // A missing row does not prove a delivery: a holder that reads the stream again also removes it.
+  if (std::ranges::any_of(items_, [&there](const Item& item) {
+        return item.stored && !there.contains({item.change_key, sequencer_of(item.event)});
+      }))
+    rewind();
   for (const Row& one : to_remove_) known.emplace(one.change_key, sequencer_of(one.row.event()));
   for (auto item = items_.begin(); item != items_.end();) {
     std::pair name(item->change_key, sequencer_of(item->event));

@@ -123,8 +123,11 @@ class Outbox {
   Items::iterator erase(Items::iterator item);
   // The next event from `item` on that may be handed out now.
   Items::iterator next_due(Items::iterator item, const OutboxTime& at);
+  // Reads the stream again from the stored cursor, as a new holder would.
+  void rewind();
 
   Rank read_;
+  Rank saved_ = read_;  // the stored cursor
   uint64_t next_id_;
   bool patient_;
   // Another holder may have told later changes in the place of the events that are here.

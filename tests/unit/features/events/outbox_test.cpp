@@ -189,6 +189,20 @@ TEST_CASE_FIXTURE(OutboxFixture, "an event that another holder has set aside kee
   EXPECT(send(Outcome::kTaken) == Seqs{1});
 }
 
+TEST_CASE_FIXTURE(OutboxFixture,
+                  "an event whose row is gone is read again after the stored cursor") {
+  add({"a", "b"});
+  EXPECT(send(Outcome::kRefused) == Seqs{1, 2});
+  REQUIRE(save().size() == 2);
+  box.skip_to(at_seq(1), true);
+  box.load({});
+  EXPECT(box.empty());
+  EXPECT(box.cursor() == at_seq(1));
+  last = 1;
+  add({"b"});
+  EXPECT(send(Outcome::kTaken) == Seqs{2});
+}
+
 TEST_CASE_FIXTURE(OutboxFixture, "an outbox that is full of held messages takes no more") {
   for (size_t room = box.room(time); room > 0; room = box.room(time)) {
     std::vector<std::string> things;
