@@ -120,28 +120,19 @@ Outbox::Items::iterator Outbox::erase(Items::iterator item) {
 void Outbox::skip_to(const Rank& cursor, bool taken_over) {
   saved_ = std::max(saved_, cursor);
   read_ = std::max(read_, cursor);
-  for (auto item = items_.begin(); item != items_.end();) {
-    if (cursor < item->position) break;
-    if (item->position == Rank{}) {
-      ++item;
-      continue;
-    }
-    // Another holder may have set it aside: load() finds that row.
-    if (taken_over) item->may_be_stored = false;
-    item = erase(item);
-  }
+  drop_through(cursor, taken_over);
 }
 
-void Outbox::rewind() {
+void Outbox::drop_through(const Rank& last, bool keep_rows) {
   for (auto item = items_.begin(); item != items_.end();) {
+    if (last < item->position) break;
     if (item->position == Rank{}) {
       ++item;
       continue;
     }
-    item->may_be_stored = false;  // load() finds its row
+    if (keep_rows) item->may_be_stored = false;
     item = erase(item);
   }
-  read_ = saved_;
 }
 
 void Outbox::load(std::vector<std::pair<std::string, rows::WaitingRow>> stored) {
@@ -151,8 +142,10 @@ void Outbox::load(std::vector<std::pair<std::string, rows::WaitingRow>> stored) 
   // A missing row does not prove a delivery: a holder that reads the stream again also removes it.
   if (std::ranges::any_of(items_, [&there](const Item& item) {
         return item.stored && !there.contains({item.change_key, sequencer_of(item.event)});
-      }))
-    rewind();
+      })) {
+    drop_through(kLastRank, true);
+    read_ = saved_;
+  }
   for (const Row& one : to_remove_) known.emplace(one.change_key, sequencer_of(one.row.event()));
   for (auto item = items_.begin(); item != items_.end();) {
     std::pair name(item->change_key, sequencer_of(item->event));

@@ -123,8 +123,9 @@ class Outbox {
   Items::iterator erase(Items::iterator item);
   // The next event from `item` on that may be handed out now.
   Items::iterator next_due(Items::iterator item, const OutboxTime& at);
-  // Reads the stream again from the stored cursor, as a new holder would.
-  void rewind();
+  // Drops the events that have a position up to `last`. `keep_rows`: another holder may have set
+  // them aside, and load() finds those rows.
+  void drop_through(const Rank& last, bool keep_rows);
 
   Rank read_;
   Rank saved_ = read_;  // the stored cursor

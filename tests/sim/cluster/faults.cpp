@@ -118,11 +118,11 @@ void Faults::strike_disk(Fault fault, SimNode& node) {
 
 // Never twice in a row, so that no request waits for more than two.
 void Faults::stall(const std::vector<SimNode*>& nodes) {
-  if (world_.loop.now() < next_stall_) return;
+  if (world_.stall_ends && world_.loop.now() < *world_.stall_ends + std::chrono::seconds(10))
+    return;
   const TimePoint until = world_.loop.after(milliseconds(500 + rng_.below(11'500)));
   for (SimNode* node : nodes) node->host.disk.faults.stalls_until = until;
   world_.stall_ends = until;
-  next_stall_ = until + std::chrono::seconds(10);
 }
 
 void Faults::damage(Fault fault, SimNode& victim) {

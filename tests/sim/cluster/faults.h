@@ -27,7 +27,6 @@ class Faults {
 
   World& world_;
   SimRng rng_;
-  TimePoint next_stall_;
   Scope restarts_;
 };
 

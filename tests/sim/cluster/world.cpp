@@ -385,7 +385,7 @@ bool World::heal() {
   disks->mend();
   // A write that had failed before may be heard of only now, and its node stops: it is started once
   // more.
-  const TimePoint echoes_until = std::max(loop.now(), stall_ends) + kEchoes;
+  const TimePoint echoes_until = std::max(loop.now(), stall_ends.value_or(loop.now())) + kEchoes;
   std::set<SimNode*> again;
   auto healthy = [this, echoes_until, &again] {
     std::vector<SimNode*> up = in_service();

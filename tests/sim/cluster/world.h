@@ -122,7 +122,8 @@ class World {
   bool with_accounts = false;     // accounts_load.h
   // The disks stall now, and nothing else goes wrong: no request may fail.
   bool only_stalls = false;
-  TimePoint stall_ends;  // operations in progress wait until then, even if the faults end earlier
+  // Operations in progress wait until then, even if the faults end earlier.
+  std::optional<TimePoint> stall_ends;
 
  private:
   bool form();
