@@ -1,5 +1,7 @@
 #include "features/events/core/subscriptions.h"
 
+#include <algorithm>
+
 #include "base/async/together.h"
 #include "features/events/core/tables.h"
 #include "proto/link.pb.h"
@@ -84,6 +86,12 @@ Task<Status> Subscriptions::follow_in(StreamName stream, rows::EventStreamRow wa
            co_await registers_.read(stream.key(), false, Fence{}, step(runtime_.clock, deadline)));
     CO_TRY(rows::EventStreamRow now, parse_stream(stored.row.value_or("")));
     if (!must_follow(now, wanted)) co_return Status();
+    // The change of the bucket may have stopped before its fence. A gateway with older settings
+    // could then remove a version that the link has sent, and leave no grave to replicate.
+    if (std::ranges::any_of(wanted.subscribers(), is_link, &rows::Subscriber::name)) {
+      CO_TRY_STATUS(co_await registers_.fence(
+          stream.partition, {stream.bucket, wanted.generation()}, step(runtime_.clock, deadline)));
+    }
     Mutation mutation = stream_mutation(runtime_.rng, rows::StreamMutation::FOLLOW, wanted);
     auto done = co_await registers_.mutate(stream.key(), std::move(mutation),
                                            step(runtime_.clock, deadline));

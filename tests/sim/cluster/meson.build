@@ -56,9 +56,9 @@ test('cluster_sim_cold', cluster_sim, args: ['--with-cold', '--seeds', get_optio
 # a check of changed rows that timed out on the same missing blocks forever (961164591703),
 # a refusal that counted as a response to the probe (337958074723), a failed write that a stall reported after the faults (337958075342),
 # a killed process that stopped its gossip before that had started (817370224468), a request that a delayed start of the import replaced (817370224830),
-# a refused event that was lost when its first holder returned (845399715121).
+# a refused event that was lost when its first holder returned (845399715121), a removal without a grave after an interrupted change of the rules (845399715152).
 foreach seed : ['117', '238', '263', '308', '457', '501', '534', '726', '822', '2787', '2873', '3724', '4308', '4439', '5058', '6177', '7512', '41140', '50277', '50987', '61473', '71121', '84304', '90424', '98889', '110937', '112108', '151207', '155356', '162364', '162688',
-  '176083', '193376', '312110', '312325', '500482', '730305', '900561', '903385', '903466', '906071', '907697', '262890902687', '337958074723', '337958075342', '416832420226', '653944849975', '701338900050', '817370224468', '817370224830', '845399715121', '951159191572', '951159192105', '961164591703', '1039948507714', '1039948507801']
+  '176083', '193376', '312110', '312325', '500482', '730305', '900561', '903385', '903466', '906071', '907697', '262890902687', '337958074723', '337958075342', '416832420226', '653944849975', '701338900050', '817370224468', '817370224830', '845399715121', '845399715152', '951159191572', '951159192105', '961164591703', '1039948507714', '1039948507801']
   test('cluster_sim_' + seed, cluster_sim, args: ['--seed', seed], suite: ['sim', 'extended'], timeout: 300)
 endforeach
 # Sanitizers take ten times as long.
